@@ -10,7 +10,7 @@ import { InlineText } from '../components/untrusted-text.tsx';
 
 const hints: Partial<Record<Control['type'], string>> = {
   roll_back: 'Mendgate rolls back the reversible steps without another approval, and hands the incident to you.',
-  keep: 'The change stays in place as "Applied, not verified", and Mendgate hands the incident to you.',
+  keep: 'The change stays in place as "Applied, not verified", and the incident is yours. Checks go on only if their result was already inconclusive.',
   undo: 'Mendgate prepares a plan that restores the earlier values. It needs approval, and replaces any pending plan.',
 };
 

@@ -86,7 +86,7 @@ export const lifecycleCommands = [
   }),
   defineCommand({
     usage: 'rollback <id> [plan]',
-    description: 'Roll back a plan that is being verified',
+    description: 'Roll back a plan that is not verified yet',
     arguments: planArgument,
     options: [createReasonOption()],
     examples: ['incidents rollback 01KJM6Q8Z3T4'],
@@ -99,7 +99,7 @@ export const lifecycleCommands = [
   }),
   defineCommand({
     usage: 'keep <id> [plan]',
-    description: 'Keep a plan and stop verifying it',
+    description: 'Keep a plan that is not verified yet',
     arguments: planArgument,
     options: [createReasonOption()],
     examples: ['incidents keep 01KJM6Q8Z3T4'],

@@ -17,7 +17,7 @@ nameSchema({ Control }, 'A plan that an approver can roll back, keep, undo or as
 /** What the console and the CLI call each type of control. */
 export const controlLabels = {
   roll_back: 'Roll back now',
-  keep: 'Keep and stop verifying',
+  keep: 'Keep the change',
   undo: 'Undo this fix',
   plan: 'Plan this',
 } as const satisfies Record<Control['type'], string>;

@@ -91,6 +91,8 @@ export const Remediation = z.strictObject({
   quietSince: Instant.optional(),
   /** The incident's `alertRevision` at the last verdict of a verification. That verdict covers no later alert. */
   verifiedRevision: z.int().optional(),
+  /** The workflow execution that took over for a late rollback. The first execution is named after the remediation. */
+  execution: z.string().optional(),
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;

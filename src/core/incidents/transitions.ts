@@ -85,7 +85,7 @@ export async function requireInvestigatedIncident(store: Store, input: StepInput
 
 /** Tells a user how to end a plan that has started. */
 export const stopPlanHint =
-  'During verification, choose "Roll back now" (`mendgate incidents rollback`) or "Keep and stop verifying" (`mendgate incidents keep`). Afterwards, choose "Undo this fix" (`mendgate incidents undo`). Only `mendgate kill-switch on` stops running steps.';
+  'During verification, choose "Roll back now" (`mendgate incidents rollback`) or "Keep the change" (`mendgate incidents keep`). Afterwards, choose "Undo this fix" (`mendgate incidents undo`). Only `mendgate kill-switch on` stops running steps.';
 
 /**
  * Withdraws the plans that have not started. Starting a plan writes the same remediation, so only one of the two commits.

@@ -37,7 +37,8 @@ export const learn = defineStep({
       const isSpent = episode.outcome === 'failure' && (wasRolledBack || hasRestarted);
       const canRetry = (isSpent || outcome === 'rejected') && attempt < maxAttempts;
       const output = { verdict: canRetry ? 'retry' : 'done' } as const;
-      if (episode.learned) return { output };
+      const suspensionEnd = await buildSuspensionEnd(store, proposal.value);
+      if (episode.learned) return { output, writes: suspensionEnd };
       const fromRules = reflectByRules(episode, await loadStrategies(store, episode), settings.reflection);
       // An LLM function wrote this item. If it is invalid, the outcome must still count.
       const fromLlm = await loadItem(store, schemas.llmReflection, keys.llmReflection(tenant, incident, id)).catch(
@@ -45,7 +46,7 @@ export const learn = defineStep({
       );
       const reflection = mergeReflections(fromRules, fromLlm?.value);
       const { writes, log } = await buildLearning(store, { ...episode, reflection }, settings, 'learn');
-      writes.push(...(await buildSuspensionEnd(store, proposal.value)));
+      writes.push(...suspensionEnd);
       const detail = { strategy: episode.strategy, message: fromRules.insights[0] ?? '', next: output.verdict };
       return { output, writes, log: [buildSystemEntry('learn', now, 'outcome_learned', id, detail), ...log] };
     });

@@ -40,6 +40,10 @@ const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'd
 const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
   status !== 'closed' && remediations.includes(remediation);
 
+/** A late rollback runs in another workflow execution, which also does the checks that follow it. */
+const isTakenOver = ({ execution }: Remediation, input: RemediationInput): boolean =>
+  execution !== undefined && execution !== input.execution;
+
 /**
  * Checks a fix whose remediation has ended. One that is not verified, or that waits for another fault, is reported as
  * recovered once all symptoms have ended, and a recovered one is watched for a while. An undo or a rollback is checked
@@ -53,6 +57,7 @@ export const recheckRecovery = defineStep({
     const { tenant, incident, now } = input;
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
+    if (isTakenOver(initial.remediation.value, input)) return done;
     if (initial.remediation.value.outcome === 'recovered') return watchRecovery(ports, input, initial);
     const { outcome: result, source } = initial.remediation.value;
     if (result === 'rolled_back' || source.type === 'undo') return checkRestoredState(ports, input, initial);
@@ -75,6 +80,7 @@ export const recheckRecovery = defineStep({
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
+      if (isTakenOver(context.remediation.value, input)) return { output: done };
       if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
       const { verdict, message } = verification;
       if (reading) verification.readAt = now;

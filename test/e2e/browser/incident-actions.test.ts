@@ -105,7 +105,7 @@ test('keeps a plan that is being verified, and then undoes it', async () => {
   expect(await findAccessibilityViolations(page)).toEqual([]);
   expect((await run('controls')).stdout).toMatch(/rollback.*\n.*keep/);
 
-  await choose('Keep and stop verifying');
+  await choose('Keep the change');
   await choose('Undo this fix');
   await page.getByText('Undoes a fix').first().waitFor();
   await capture('undo-pending');

@@ -49,6 +49,23 @@ export const isBeingVerified = (
   verification: Verification | undefined,
 ): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'pending' && !stopRequest;
 
+/**
+ * Whether a plan's verdict was inconclusive, and no approver has chosen to keep it or roll it back. The choice lapses
+ * when the incident ends or is investigated again, because another plan may then depend on this one.
+ */
+export const awaitsChoice = (
+  incident: Incident,
+  { id, status, outcome }: Remediation,
+  { stopRequest }: Proposal,
+  verification: Verification | undefined,
+): boolean =>
+  status === 'ended' &&
+  outcome === 'unverified' &&
+  verification?.recheckUntil !== undefined &&
+  !stopRequest &&
+  !hasEnded(incident.status) &&
+  incident.remediations.includes(id);
+
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: Records): Control[] {
   if (records.incident.mergedInto !== undefined) return [];
@@ -65,15 +82,17 @@ export function listControls(records: Records): Control[] {
 }
 
 function listProposalControls(records: Records, proposal: Proposal): Control['type'][] {
-  const { remediations, operations, verifications } = records;
+  const { incident, remediations, operations, verifications } = records;
   const { id, plan } = proposal;
   if (plan.action.id === undoActionId) return [];
   const applied = listAppliedSteps(proposal, operations);
-  const active = remediations.find((item) => item.proposal === id && item.status !== 'ended');
-  if (active !== undefined) {
-    if (!isBeingVerified(active, proposal, verifications.get(id))) return [];
-    return applied.some(({ step }) => hasRollback(step)) ? ['roll_back', 'keep'] : ['keep'];
+  const canRollBack = applied.some(({ step }) => hasRollback(step));
+  const own = remediations.find((item) => item.proposal === id);
+  if (own && own.status !== 'ended') {
+    if (!isBeingVerified(own, proposal, verifications.get(id))) return [];
+    return canRollBack ? ['roll_back', 'keep'] : ['keep'];
   }
+  if (own && canRollBack && awaitsChoice(incident, own, proposal, verifications.get(id))) return ['roll_back', 'keep'];
   // An undo that has run ends as `unverified`.
   const hasUndo = remediations.some(
     ({ source, outcome }) =>

@@ -6,6 +6,7 @@ import { quoteShellWord, toSentence, truncateText } from '../../../contracts/com
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import { controlLabels } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
@@ -16,11 +17,13 @@ import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
 import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
+import { listControls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 
 const maxGaps = 3;
 const restoredNotice = 'The state before the fix was restored.';
+const choiceNotice = `Check whether the fix has helped, then choose "${controlLabels.keep}" or "${controlLabels.roll_back}".`;
 /** A longer command could be cut off where the text is shown. */
 const maxCommandLength = 400;
 
@@ -76,7 +79,9 @@ export function describeHandover(facts: OverviewFacts) {
       commands: [formatCommand('mendgate incidents investigate', incident.id), ...commands],
     };
   if (unverified) {
-    const text = 'Check that the problem is over, then close the incident.';
+    const hasChoice = listControls(facts).some(({ type }) => type === 'roll_back');
+    const text = hasChoice ? choiceNotice : 'Check that the problem is over, then close the incident.';
+    if (hasChoice) commands.unshift(formatCommand('mendgate incidents controls', incident.id));
     const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
     return { state: 'escalated', label: 'Applied, not verified', text: text + reason, commands } as const;
   }

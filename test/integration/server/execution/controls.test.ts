@@ -187,6 +187,96 @@ describe('during verification', () => {
   });
 });
 
+describe('after an inconclusive verdict', () => {
+  /** The pods recover, but the alert goes on firing. */
+  async function startInconclusive() {
+    const server = await start({
+      config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 60 } }),
+    });
+    const before = await server.read();
+    await server.approve();
+    await server.reach('escalated');
+    async function wait(seconds: number) {
+      const from = server.now();
+      await server.until('more checks', async () => secondsBetween(from, server.now()) >= seconds || undefined);
+    }
+    const findMail = (text: string) => server.mailbox.filter((mail) => mail.text.includes(text));
+    return { ...server, before, wait, findMail };
+  }
+
+  test('one notification names both choices, and a kept plan is still reported as recovered', async () => {
+    const server = await startInconclusive();
+    const sent = server.mailbox.length;
+    await server.wait(900);
+    const choices = 'choose "Keep the change" or "Roll back now"';
+    expect(server.findMail('not verified')).toMatchObject([{ text: expect.stringContaining(choices) }]);
+    expect(await server.details()).toMatchObject({
+      controls: [{ type: 'roll_back' }, { type: 'keep' }],
+      overview: { next: { text: expect.stringContaining(choices) } },
+    });
+    expectProblem(await server.ask('undo'), 409, 'Conflict');
+    expectProblem(await server.ask('keep', {}, 'vera'), 403, 'Forbidden');
+
+    expect((await server.ask('keep')).status).toBe(202);
+    expectProblem(await server.ask('roll_back'), 409, 'Conflict');
+    await server.wait(300);
+    expect(await server.details()).toMatchObject({
+      controls: [{ type: 'undo' }],
+      overview: {
+        done: [expect.stringContaining('chosen by bob')],
+        next: { text: expect.not.stringContaining(choices) },
+      },
+    });
+    expect(server.mailbox).toHaveLength(sent);
+    await server.resolve(cart);
+    await server.reach('recovered');
+    expect(server.announced().at(-1)).toBe('Recovered');
+    expect(server.appliedCount()).toBe(1);
+  });
+
+  test.for([600, 7 * 3600])('an approver rolls the plan back at once, %i seconds later', async (seconds) => {
+    const server = await startInconclusive();
+    await server.pass(seconds);
+    expectProblem(await server.ask('roll_back', {}, 'vera'), 403, 'Forbidden');
+    await server.setKillSwitch(true);
+    expect(expectProblem(await server.ask('roll_back'), 409, 'Conflict').detail).toContain('kill switch');
+    await server.setKillSwitch(false);
+
+    expect((await server.ask('roll_back')).status).toBe(202);
+    const askedAt = server.now();
+    expectProblem(await server.ask('roll_back'), 409, 'Conflict');
+    await server.reach('escalated');
+    expect(secondsBetween(askedAt, server.now())).toBeLessThanOrEqual(10);
+    expect((await server.read())?.spec).toEqual(server.before?.spec);
+    await server.pass(600);
+    expect(await server.details()).toMatchObject({
+      remediations: [{ outcome: 'rolled_back' }],
+      overview: { label: 'Fix rolled back' },
+      controls: [],
+    });
+    expect(server.findMail('has checked the restored state')).toHaveLength(1);
+  });
+
+  test('another plan is not blocked, and a rollback then asks and waits for the lock', async () => {
+    const server = await startInconclusive();
+    const body = {
+      cluster: 'demo',
+      namespace: 'shop',
+      proposals: [propose('workload.scale', 'cart', { replicas: 4 })],
+    };
+    const other = String((await server.send('POST', '/api/v1/proposals', { as: 'owner', body })).body.incident);
+    await server.approve();
+    expect(server.appliedCount()).toBe(2);
+
+    await server.ask('roll_back');
+    expect((await server.pending()).confirmation?.message).toContain('another plan has since run on Deployment cart');
+    await server.approve();
+    expect(server.appliedCount()).toBe(2);
+    await server.until('the rollback', async () => server.appliedCount() === 3 || undefined);
+    expect((await server.log(other)).map(({ event }) => event)).toContain('remediation_closed');
+  });
+});
+
 describe('an undo', () => {
   test('needs approval, outlasts resolved alerts, runs once, and is neither a recovery nor learned', async () => {
     const server = await start();
