@@ -81,6 +81,8 @@ export const Remediation = z.strictObject({
   outcome: RemediationOutcome,
   /** Set with the outcome `recovered`, and with `kept` if only another fault keeps the incident from recovering. */
   recovery: Recovery.optional(),
+  /** The later remediation that ended the incident together with this one. */
+  completedBy: z.string().optional(),
   reason: z.string(),
   attempt: z.int().min(1),
   proposal: z.string(),

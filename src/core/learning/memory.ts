@@ -42,7 +42,7 @@ export interface EpisodeWrites {
 
 /**
  * Builds the transaction that stores an episode and counts it in strategies and totals. An episode is counted once:
- * after that, only a late failure after an unknown result and its first recurrence change anything.
+ * after that, only a late result after an unknown one and its first recurrence change anything.
  */
 export async function buildEpisodeWrites(
   store: Store,
@@ -54,8 +54,8 @@ export async function buildEpisodeWrites(
   const stored = await loadItem(store, schemas.episode, key);
   const previous = stored?.value.learned ? stored.value : undefined;
   const result: EpisodeWrites = { writes: [], autonomyChanges: [] };
-  const isLateFailure = previous?.outcome === 'unknown' && episode.outcome === 'failure';
-  if (previous && !isLateFailure && (previous.recurrence || !episode.recurrence)) return result;
+  const isLateResult = previous?.outcome === 'unknown' && episode.outcome !== 'unknown';
+  if (previous && !isLateResult && (previous.recurrence || !episode.recurrence)) return result;
   const contribution = getContribution(episode, previous);
   let isNewStrategy = false;
   for (const scope of listScopes(episode)) {
@@ -69,7 +69,7 @@ export async function buildEpisodeWrites(
     isNewStrategy = episode.outcome === 'success' && after.counts.successes + after.counts.recurrences === 1;
     result.writes.push(buildVersionWrite(after, describeEpisode(episode), [contribution.change], settings));
   }
-  const counted = { ...episode, learned: previous?.learned ?? { isNewStrategy } };
+  const counted = { ...episode, learned: (!isLateResult && previous?.learned) || { isNewStrategy } };
   result.writes.push(
     upsertItem(schemas.episode, key, stored, counted),
     ...(await buildTotalsWrites(store, counted, previous)),

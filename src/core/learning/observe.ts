@@ -87,7 +87,8 @@ function getDecision({ request, proposal, verification }: Attempt): Episode['dec
 const hasFailedStep = ({ operations, isStopped }: Attempt): boolean =>
   !isStopped && operations.some(({ outcome }) => outcome === 'failed');
 
-const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unrelated: 'unknown' } as const;
+/** How each kind of recovery is counted. */
+export const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unrelated: 'unknown' } as const;
 
 /** Only evidence counts. A timeout, a lost response or the kill switch says nothing about the fix. */
 function getOutcome(attempt: Attempt): Episode['outcome'] {

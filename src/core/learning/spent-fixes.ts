@@ -85,8 +85,11 @@ const listAwsValues = ({ steps }: Plan, side: 'before' | 'after') =>
       : [],
   );
 
-/** Without a change history, the revision that a fix made looks like any other release. */
-function undoes(plan: Plan, fix: Plan): boolean {
+/**
+ * Whether a plan restores a value that a fix replaced. Without a change history, the revision that a fix made looks
+ * like any other release.
+ */
+export function undoes(plan: Plan, fix: Plan): boolean {
   const listValues = (item: Plan, side: 'before' | 'after') =>
     listPatches(item).flatMap(({ ref, changes }) =>
       changes

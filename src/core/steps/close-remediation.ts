@@ -12,6 +12,7 @@ import { RemediationInput } from '../incidents/remediation.ts';
 import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
+import { shareCredit } from '../learning/shared-credit.ts';
 import { mergeFindings } from '../planning/merge-findings.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
@@ -32,6 +33,8 @@ export const closeRemediation = defineStep({
   async run(ports, { state, ...input }) {
     const { store } = ports;
     const { tenant, incident, now } = input;
+    // The notification of a recovery names every fix that contributed, so they get their credit first.
+    await shareCredit(ports, input);
     return commit<{ outcome: Remediation['outcome'] }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('close-remediation', input) },

@@ -108,6 +108,7 @@ function describeRun(attempt: Attempt): Sentences {
     // The incident has been opened again since.
     if (!hasEnded(facts.incident.status) && !facts.incident.remediations.includes(remediation.id))
       return [applied, skipped, 'Its checks passed at the time.'];
+    if (remediation.completedBy) return [applied, skipped, 'It ended the problem together with a later fix.'];
     return [
       `${remediation.recovery === 'mitigated' ? 'Mitigated by' : 'Recovered after'} ${name}, ${origin}.`,
       skipped,

@@ -177,7 +177,8 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
   const unproven = listUnprovenFixes(facts);
   const fixes = listPlans(
     facts,
-    ({ id, outcome }) => outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(id)),
+    ({ id, outcome, completedBy }) =>
+      outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(completedBy ?? id)),
   ).filter((plan) => !unproven.includes(plan));
   const temporary = listControls(facts).filter(
     ({ type, id }) =>

@@ -1,0 +1,112 @@
+// If two plans were needed to end an incident, both get credit.
+import { truncateText } from '../../contracts/common/text.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { Episode } from '../../contracts/learning/episode.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import type { Verification } from '../../contracts/remediation/verification.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
+import { buildLearning } from './memory.ts';
+import { recoveryOutcomes } from './observe.ts';
+import { undoes } from './spent-fixes.ts';
+
+type CreditPorts = Pick<Ports, 'store' | 'settings'>;
+
+const step = 'close-remediation';
+
+/** Whether a fix ended part of the problem, or was still waiting to take effect. */
+function hasContributed({ verdict, reason, rollout }: Pick<Verification, 'verdict' | 'reason' | 'rollout'>): boolean {
+  // A fix whose own symptoms ended has its credit already.
+  if (verdict === 'better') return reason === 'partial';
+  return verdict === 'inconclusive' && reason === 'rollout' && rollout.effectAt === undefined;
+}
+
+/**
+ * If a remediation has recovered its incident, counts the earlier fixes that contributed and are still in effect as
+ * successes. Each has its own transaction, because they update the same totals. A repeated call changes nothing.
+ */
+export async function shareCredit(
+  ports: CreditPorts,
+  { tenant, incident, remediation, now }: { tenant: string; incident: string; remediation: string; now: Instant },
+): Promise<void> {
+  const { store } = ports;
+  const stored = await loadItems(store, schemas.remediation, incidentPartition(tenant, incident), prefixes.remediation);
+  const remediations = stored.map(({ value }) => value);
+  const last = remediations.find(({ id }) => id === remediation);
+  if (last?.outcome !== 'recovered' || last.recovery === 'unrelated') return;
+  for (const earlier of remediations) {
+    // An unverified fix of the same investigation is still measured, and only its own checks may report its recovery.
+    const isMeasured = earlier.outcome === 'unverified' && earlier.openedAt === last.openedAt;
+    if (isLeftInPlace(earlier) && !isMeasured && !wasUndone(earlier, remediations))
+      await commit(store, { tenant, incident }, () => buildCredit(ports, earlier.id, last, now));
+  }
+}
+
+const isLeftInPlace = ({ status, outcome }: Remediation): boolean =>
+  status === 'ended' && (outcome === 'kept' || outcome === 'unverified');
+
+/** An undo that has run ends as `unverified`. */
+const wasUndone = ({ proposal }: Remediation, remediations: readonly Remediation[]): boolean =>
+  remediations.some(
+    ({ source, outcome }) => source.type === 'undo' && source.proposal === proposal && outcome === 'unverified',
+  );
+
+async function buildCredit(
+  { store, settings }: CreditPorts,
+  id: string,
+  last: Remediation,
+  now: Instant,
+): Promise<ChangeSet<null>> {
+  const { tenant, incident } = last;
+  const loadPlan = async ({ proposal }: Remediation) =>
+    (await requireItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal), `proposal ${proposal}`))
+      .value.plan;
+  const stored = await requireItem(
+    store,
+    schemas.remediation,
+    keys.remediation(tenant, incident, id),
+    `remediation ${id}`,
+  );
+  const { proposal } = stored.value;
+  const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
+  if (!isLeftInPlace(stored.value) || !verification || !hasContributed(verification.value)) return { output: null };
+  const [plan, lastPlan] = await Promise.all([loadPlan(stored.value), loadPlan(last)]);
+  if (undoes(lastPlan, plan)) return { output: null };
+
+  const recovery = plan.remainingCause === undefined ? 'fixed' : 'mitigated';
+  const reason = `The problem ended after this fix and "${lastPlan.title}".`;
+  const writes = [
+    updateItem(schemas.remediation, stored, {
+      ...stored.value,
+      outcome: 'recovered',
+      recovery,
+      reason,
+      completedBy: last.id,
+    }),
+    updateItem(schemas.verification, verification, { ...verification.value, recheckUntil: undefined }),
+  ];
+  const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, proposal)))?.value;
+  if (episode?.outcome !== 'unknown') return { output: null, writes };
+  const learning = (await settings.read(tenant, 'learning')).value;
+  const counted = await buildLearning(
+    store,
+    reviseEpisode(episode, recoveryOutcomes[recovery], reason),
+    learning,
+    step,
+  );
+  const entry = buildSystemEntry(step, now, 'outcome_learned', proposal, {
+    strategy: episode.strategy,
+    message: reason,
+  });
+  return { output: null, writes: [...writes, ...counted.writes], log: [entry, ...counted.log] };
+}
+
+function reviseEpisode(episode: Episode, outcome: Episode['outcome'], reason: string): Episode {
+  // The last plan's episode has the time to recovery, and the reflection was about an unknown result.
+  const seconds = { ...episode.observation.seconds, verification: null, total: null };
+  const observation = { ...episode.observation, message: truncateText(reason, 1000), seconds, anomalies: [] };
+  return { ...episode, outcome, observation, reflection: undefined };
+}
