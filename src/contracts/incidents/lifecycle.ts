@@ -19,7 +19,8 @@ export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus
   running: ['open', 'waiting', 'recovered', 'escalated', 'closed'],
   // Erasing an incident closes it.
   recovered: ['open', 'escalated', 'closed'],
-  escalated: ['open', 'recovered', 'closed'],
+  // A rollback after an inconclusive verdict runs without another investigation.
+  escalated: ['open', 'running', 'recovered', 'closed'],
   closed: ['open', 'escalated'],
 };
 

@@ -23,6 +23,10 @@ async function expandVolume(backOffSeconds: number, { crashesAgain = false } = {
   let claim = persistentVolumeClaim('data', { storageClassName: 'standard' }, 'Bound', { resourceVersion: '1' });
   const server = await startRunbookServer({
     scenario: { namespace: 'shop', workloads: [workload] },
+    config(config) {
+      config.workflow.approvals = { low: 1, medium: 1, high: 1, critical: 1 };
+      return config;
+    },
     wrapPorts: (ports) => ({
       ...ports,
       clusters: { open: async (...args) => addVolume(await ports.clusters.open(...args)) },

@@ -130,6 +130,16 @@ const submission = {
   routes: ['submit-proposals'],
   notApplicable: { ...noHashYet, ...sameLapses },
 } satisfies Partial<WritePath>;
+const requestedRollback = {
+  routes: ['stop-verification'],
+  notApplicable: {
+    ...alreadyPlanned,
+    quorum: 'Any one approver can stop a plan.',
+    'plan hash': 'The request names a plan that has run and can no longer be replaced.',
+    confirmation: 'It was given with the approval of the plan.',
+  },
+  allowed: rollbackRuns,
+} satisfies Partial<WritePath>;
 const runbookCommand = { source: 'runbook', step: 'runbook.step', action: 'runbook.failover' } as const;
 
 const toPath = (request: ApprovalRequest) => `approvals/${formatApprovalName(request)}`;
@@ -659,22 +669,30 @@ export const writePaths = {
   },
   'a requested rollback': {
     ...patch,
+    ...requestedRollback,
     source: 'submission',
     action: 'workload.scale',
-    routes: ['stop-verification'],
-    notApplicable: {
-      ...alreadyPlanned,
-      quorum: 'Any one approver can stop a plan.',
-      'plan hash': 'The request names a plan that has run and can no longer be replaced.',
-      confirmation: 'It was given with the approval of the plan.',
-    },
-    allowed: rollbackRuns,
     async start() {
       const { server, incident } = await startWithAppliedPlan();
       return {
         server,
         delaySeconds: 10,
         decide: ({ user }) => server.post(user, `incidents/${incident}/stop-verification`, { type: 'roll_back' }),
+      };
+    },
+  },
+  'a rollback after an inconclusive verdict': {
+    ...memoryFix,
+    ...requestedRollback,
+    async start() {
+      const server = await startGuardedServer({
+        config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 60 } }),
+      });
+      await server.approve(await server.openApprovalRequest(), 'bob', 'owner');
+      const { id } = await server.until('the escalation', () => findEndedIncident(server));
+      return {
+        server,
+        decide: ({ user }) => server.post(user, `incidents/${id}/stop-verification`, { type: 'roll_back' }),
       };
     },
   },
