@@ -18,7 +18,11 @@ type CreditPorts = Pick<Ports, 'store' | 'settings'>;
 const step = 'close-remediation';
 
 /** Whether a fix ended part of the problem, or was still waiting to take effect. */
-function hasContributed({ verdict, reason, rollout }: Pick<Verification, 'verdict' | 'reason' | 'rollout'>): boolean {
+export function hasContributed({
+  verdict,
+  reason,
+  rollout,
+}: Pick<Verification, 'verdict' | 'reason' | 'rollout'>): boolean {
   // A fix whose own symptoms ended has its credit already.
   if (verdict === 'better') return reason === 'partial';
   return verdict === 'inconclusive' && reason === 'rollout' && rollout.effectAt === undefined;

@@ -21,6 +21,7 @@ const workload = { name: 'cart', replicas: 1, revisions: [{ secondsAgo: 86_400, 
 /** Approves the expansion. The container starts again after `backOffSeconds`, and a new pod starts at once. */
 async function expandVolume(backOffSeconds: number, { crashesAgain = false } = {}) {
   let claim = persistentVolumeClaim('data', { storageClassName: 'standard' }, 'Bound', { resourceVersion: '1' });
+  claim.status = { phase: 'Bound', capacity: { storage: '10Gi' } };
   const server = await startRunbookServer({
     scenario: { namespace: 'shop', workloads: [workload] },
     config(config) {

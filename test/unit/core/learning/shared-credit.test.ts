@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { hasContributed } from '../../../../src/core/learning/shared-credit.ts';
+
+const running = { is: 'running', waitedSeconds: 600 } as const;
+const complete = { is: 'complete', waitedSeconds: 60, effectAt: 10 } as const;
+
+test.for<[string, boolean, Parameters<typeof hasContributed>[0]]>([
+  ['ended part of the problem', true, { verdict: 'better', reason: 'partial', rollout: complete }],
+  ['had not taken effect', true, { verdict: 'inconclusive', reason: 'rollout', rollout: running }],
+  [
+    'failed requests during its rollout',
+    false,
+    { verdict: 'inconclusive', reason: 'rollout', rollout: { ...running, effectAt: 10 } },
+  ],
+  ['could not be measured', false, { verdict: 'inconclusive', reason: 'unreadable', rollout: running }],
+  ['restored a state to no effect', false, { verdict: 'no_effect', rollout: complete }],
+  ['was kept before any verdict', false, { verdict: 'stopped', reason: 'rollout', rollout: running }],
+])('an earlier fix that %s shares the credit: %s', ([, expected, verification]) => {
+  expect(hasContributed(verification)).toBe(expected);
+});
