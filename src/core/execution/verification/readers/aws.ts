@@ -61,7 +61,8 @@ function readResource(
 ): TargetState {
   const [view, label] = [findAwsView(record, resource, startedAt), formatAwsRef(resource)];
   if (view === undefined) return { is: 'unknown', message: describeAwsGap(record) ?? `${label} was not read` };
-  const failure = restoresAwsState(proposal.plan) ? findFailedDeployment(view, startedAt) : findFailure(view);
+  const replacesTasks = restoresAwsState(proposal.plan) || findNewDeployment(view, startedAt)?.createdAt !== undefined;
+  const failure = replacesTasks ? findFailedDeployment(view, startedAt) : findFailure(view);
   if (failure !== undefined && !isBeforeFix) return { is: 'failed', message: failure };
   if (isSettled(view)) return { is: 'passed' };
   return {
@@ -96,13 +97,15 @@ function readCause(round: Round, record: ClusterStateRecord): Indicator | undefi
   return recordSample(round, definition, { is: gap === undefined ? 'pending' : 'unknown', message });
 }
 
+function findNewDeployment(view: AwsView, fixedAt: Instant) {
+  const deployment = isViewOf(view, 'service') ? view.state.deployments[0] : undefined;
+  return (deployment?.createdAt ?? fixedAt) > addSeconds(fixedAt, -deploymentSeconds) ? deployment : undefined;
+}
+
 /** The tasks of the deployment that is being replaced may go on failing, so only the new one counts. */
 function findFailedDeployment(view: AwsView, fixedAt: Instant): string | undefined {
-  const deployment = isViewOf(view, 'service') ? view.state.deployments[0] : undefined;
-  if (deployment === undefined) return undefined;
-  const { createdAt = fixedAt, failed, taskDefinition } = deployment;
-  const hasFailed = failed >= maxFailedTasks && createdAt > addSeconds(fixedAt, -deploymentSeconds);
-  return hasFailed ? `${failed} tasks of ${taskDefinition} failed after the change` : undefined;
+  const { failed = 0, taskDefinition } = findNewDeployment(view, fixedAt) ?? {};
+  return failed >= maxFailedTasks ? `${failed} tasks of ${taskDefinition} failed after the change` : undefined;
 }
 
 /** Returns evidence that the change failed, as opposed to being slow. */
