@@ -102,12 +102,12 @@ const continues = (earlier: Measurement, later: Measurement): boolean =>
 function mergeShortest(timeline: Measurement[]): void {
   const pairs = timeline.slice(0, -keptMeasurements).flatMap((later, index) => {
     const earlier = timeline[index - 1];
-    return earlier ? { start: index - 1, isMixed: earlier.is !== later.is, merged: merge(earlier, later) } : [];
+    if (earlier === undefined) return [];
+    const seconds = earlier.to - earlier.from + later.to - later.from;
+    return { start: index - 1, isMixed: earlier.is !== later.is, seconds, earlier, later };
   });
-  const [pair] = pairs.sort(
-    (a, b) => Number(a.isMixed) - Number(b.isMixed) || sumSeconds([a.merged]) - sumSeconds([b.merged]),
-  );
-  if (pair) timeline.splice(pair.start, 2, pair.merged);
+  const [pair] = pairs.sort((a, b) => Number(a.isMixed) - Number(b.isMixed) || a.seconds - b.seconds);
+  if (pair) timeline.splice(pair.start, 2, merge(pair.earlier, pair.later));
 }
 
 function merge(earlier: Measurement, later: Measurement): Measurement {
