@@ -1,5 +1,5 @@
-// What is measured around a fix, and the verdict on it. Times are seconds since the plan started, so that a step of the
-// clock cannot reorder them. Negative times are before the fix.
+// What is measured around a fix, and the verdict on it. Times are seconds since the plan started.
+// Negative times are before the fix.
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';

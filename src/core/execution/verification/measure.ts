@@ -25,7 +25,7 @@ import { readUsage } from './readers/usage.ts';
 import { selectWorkloads } from './readers/workloads.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval } from './schedule.ts';
-import { compact, isBad, round as roundTime, selectSince } from './timeline.ts';
+import { compact, isBad, round as roundTime, selectBefore, selectSince } from './timeline.ts';
 import { getWindow } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
@@ -111,7 +111,7 @@ export async function checkRecovery(
   const { otherFix, isOwn, otherFault } = await findOtherFixes(context);
   round.isOwn = isOwn;
   const targets = isMeasurable(context) ? await readTargets(round) : [];
-  round.rollout = advanceRollout(previous.rollout, combineStates(targets.map(({ state }) => state)), round);
+  round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
 
   if (isMeasurable(context) && round.rollout.effectAt !== undefined) {
     if (round.mayRecover) await updateWorkloads(round);
@@ -156,7 +156,7 @@ export async function measureAfterRecovery(
 ): Promise<Verification> {
   const round: Round = { ...(await openRound(context, incident, previous)), mayRecover: false, isAfterRecovery: true };
   const targets = await readTargets(round);
-  round.rollout = advanceRollout(previous.rollout, combineStates(targets.map(({ state }) => state)), round);
+  round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
   await runReaders(round, workloadReaders);
   if (hasRecentFailure(round)) await runReaders(round, controlReaders);
   const { indicators, rollout, elapsedSeconds, now } = round;
@@ -171,19 +171,14 @@ function isMeasurable({ proposal: { plan } }: CheckContext): boolean {
 }
 
 async function openRound(context: CheckContext, incident: Incident, previous: Verification): Promise<Round> {
-  const {
-    checkedAt,
-    nextCheckAt = checkedAt,
-    rollout,
-    settings,
-    baseline,
-    workloads,
-    indicators,
-    startedAt,
-  } = previous;
+  const { checkedAt, nextCheckAt = checkedAt, settings, baseline, workloads, startedAt } = previous;
   const passedSeconds = Math.max(0, secondsBetween(checkedAt, context.now));
   const plannedSeconds = secondsBetween(checkedAt, nextCheckAt);
-  const elapsedSeconds = roundTime(previous.elapsedSeconds + passedSeconds);
+  // Sources report by the time of day, so the timeline follows the clock, unless that shows a time before the fix.
+  const sinceStart = secondsBetween(startedAt, context.now);
+  const elapsedSeconds = roundTime(sinceStart >= 0 ? sinceStart : previous.elapsedSeconds + passedSeconds);
+  const { indicators, rollout } =
+    elapsedSeconds < previous.elapsedSeconds ? rewind(previous, elapsedSeconds) : previous;
   const windowSeconds = getWindow(previous);
   return {
     ...context,
@@ -203,6 +198,15 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
     mayRecover: rollout.is === 'complete' && roundTime(elapsedSeconds - (rollout.effectAt ?? 0)) >= windowSeconds,
     isOwn: () => true,
     reader: '',
+  };
+}
+
+/** Drops what would lie in the future after the clock was set back. That time is measured again. */
+function rewind({ indicators, rollout }: Verification, time: number): Pick<Verification, 'indicators' | 'rollout'> {
+  const limit = (at: number | undefined) => at && Math.min(at, time);
+  return {
+    indicators: indicators.map((item) => ({ ...item, measurements: selectBefore(item.measurements, time) })),
+    rollout: { ...rollout, effectAt: limit(rollout.effectAt), progressAt: limit(rollout.progressAt) },
   };
 }
 

@@ -10,11 +10,12 @@ import type { Indicator, Measurement } from '../../../../contracts/remediation/v
 import { getMedian } from '../../../diagnosis/alert-query/series.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
 import { listPlanResources } from '../context.ts';
-import { addMeasurements, isBad, isConclusive, selectBefore } from '../timeline.ts';
+import { addMeasurements, isBad, isConclusive, round as roundTime, selectBefore } from '../timeline.ts';
 import { minFailures } from '../window.ts';
 import { describeAwsGap, restoresAwsState } from './aws.ts';
 import { maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
+  assertClockAfterStart,
   type Definition,
   findIndicator,
   getIncidentStart,
@@ -42,6 +43,7 @@ const State = z.object({ usualShare: z.number(), toleratedShare: z.number(), was
 export async function readAwsSignals(round: Round): Promise<Indicator[]> {
   const { plan } = round.proposal;
   if (plan.verification.type !== 'aws') return [];
+  assertClockAfterStart(round);
   const record = await round.readAwsState();
   const named = listPlanResources(plan);
   const groups = named.flatMap((resource) => {
@@ -136,16 +138,19 @@ function findNorm(counts: readonly RequestCount[], brokenAt: number): z.infer<ty
   return { usualShare, toleratedShare: normal + margin, wasActive: usual !== undefined };
 }
 
-/** Lists the minutes with requests. The present one is incomplete, so it can only show a failure. */
+/** Lists the minutes with requests. One that is incomplete can only show a failure. */
 function countMinutes(round: Round, view: AwsView, role: SignalRole): RequestCount[] {
   const [activity, failures] = [sumRoles(view, role), sumRoles(view, 'errors', 'throttles')];
-  return [...new Set([...activity.keys(), ...failures.keys()])].sort().flatMap((at) => {
+  const minutes = [...new Set([...activity.keys(), ...failures.keys()])].sort();
+  return minutes.flatMap((at) => {
     const failed = failures.get(at) ?? 0;
     // Throttled requests are not counted as traffic.
     const total = Math.max(activity.get(at) ?? 0, failed);
     const from = toElapsed(round, at);
-    const to = Math.min(toElapsed(round, addSeconds(at, periodSeconds)), round.elapsedSeconds);
-    const isComplete = addSeconds(at, periodSeconds) <= round.now;
+    const to = Math.min(roundTime(from + periodSeconds), round.elapsedSeconds);
+    // The latest minute may still be arriving if it has far fewer requests than the one before it.
+    const isArriving = at === minutes.at(-1) && total < (activity.get(addSeconds(at, -periodSeconds)) ?? 0) / 2;
+    const isComplete = from + periodSeconds + (isArriving ? publishingSeconds : 0) <= round.elapsedSeconds;
     return total !== 0 && from < to && (isComplete || failed >= minFailures) ? { from, to, total, failed } : [];
   });
 }

@@ -9,6 +9,7 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { addMeasurements } from '../timeline.ts';
 import { getToleratedShare, maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
+  assertClockAfterStart,
   findIndicator,
   getEarlierPeriods,
   getUnreadPeriod,
@@ -65,12 +66,14 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
   }
 
   try {
+    assertClockAfterStart(round);
     if (state === undefined) {
       const usualShare = getUsualShare(await count(round, object, usual, 0));
       measurements = await measure(baseline, usualShare);
       state = { usualShare };
     }
-    if (unread) measurements = await measure(unread, state.usualShare);
+    const period = unread && getCountedPeriod(round, unread, stepSeconds);
+    if (period) measurements = await measure(period, state.usualShare);
   } catch (error) {
     const failure = toUnreadable(name, toGapReason(error));
     measurements = addMeasurements(measurements, [{ ...(unread ?? baseline), ...failure }]);
@@ -80,6 +83,16 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     { id, name, resource: object, kind: 'requests', relation, stepSeconds, state },
     measurements,
   );
+}
+
+/**
+ * Returns the period to count, or undefined if the source cannot have two samples since the fix took effect. A source
+ * that needs a long step may be one that reports late, so its latest counts are read again.
+ */
+function getCountedPeriod({ rollout }: Round, { from, to }: Period, stepSeconds = 0): Period | undefined {
+  const { effectAt = from } = rollout;
+  if (to - effectAt < stepSeconds) return undefined;
+  return { from: stepSeconds > Math.min(...steps) ? Math.max(effectAt, from - 2 * stepSeconds) : from, to };
 }
 
 const getUsualShare = ({ failed, total }: RequestCount): number =>
@@ -106,8 +119,10 @@ async function count(
 ): Promise<RequestCount> {
   const length = period.to - period.from;
   // Periods overlap, because a counter's rise between the last sample of one and the first of the next is in neither.
-  const overlap = period.from === round.rollout.effectAt ? 0 : step / 2;
-  const seconds = Math.ceil(Math.max(length + overlap, 1.5 * step));
+  const overlapping = Math.max(length + step / 2, 1.5 * step);
+  // Requests from before the fix took effect must not count against it.
+  const limit = period.from < 0 ? Infinity : period.to - (round.rollout.effectAt ?? 0);
+  const seconds = Math.ceil(Math.min(overlapping, limit));
   const all = await round.cluster.countRequests(namespace, seconds, round.elapsedSeconds - period.to);
   const own = all.filter(({ workload }) => workload === name).sort((a, b) => b.failedRequests - a.failedRequests);
   const { requests = 0, failedRequests = 0 } = own[0] ?? {};

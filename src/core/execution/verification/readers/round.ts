@@ -1,5 +1,5 @@
 // What every reader is given, and how it records a measurement. Readers measure, and decide nothing else.
-import { toMendgateError } from '../../../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { type Instant, secondsBetween, toMillis } from '../../../../contracts/common/time.ts';
@@ -99,6 +99,16 @@ export const describeError = (error: unknown): string => truncateText(redactText
 export function toElapsed({ now, elapsedSeconds }: Round, time: Instant | number): number {
   const age = typeof time === 'number' ? toMillis(now) / 1000 - time : secondsBetween(time, now);
   return roundTime(elapsedSeconds - age);
+}
+
+/**
+ * Guards a source that is asked for a time, which would report the fault from before the fix as the present.
+ *
+ * @throws MendgateError `Unavailable` while the clock shows a time before the plan started.
+ */
+export function assertClockAfterStart({ now, startedAt }: Round): void {
+  if (now < startedAt)
+    throw new MendgateError('Unavailable', 'the clock was set back to before the fix', 'Check the clock of the host.');
 }
 
 /** Returns when the first alert started. */
