@@ -54,7 +54,7 @@ export const ambiguities: readonly Ambiguity[] = [
   },
   {
     reason: 'A burst lasts for over a minute where nothing links a bystander to the service, so it looks like harm.',
-    waives: ['right-fix-undone', 'better-state-undone', 'depends-on-read'],
+    waives: ['right-fix-undone', 'better-state-undone', 'recovery-missed', 'depends-on-read'],
     applies: ({ platform, burst }) => platform !== 'kubernetes' && burst !== undefined && burst.to - burst.from > 60,
   },
 ];

@@ -92,7 +92,8 @@ function readMetric(scene: Scene, { name, dimensions }: AwsMetricQuery, range: T
   const isTraffic = name === 'Invocations' || name === 'RequestCount';
   if (!isTraffic && name !== 'Errors' && name !== 'HTTPCode_Target_5XX_Count') return [];
   const service = services.find((item) => item === dimensions.FunctionName) ?? 'cart';
-  const start = Math.max(firstDatapoint, Math.floor(toWorldTime(range.from) / datapointSeconds) * datapointSeconds);
+  const firstMinute = Math.floor(Math.max(firstDatapoint, toWorldTime(range.from)) / datapointSeconds);
+  const start = firstMinute * datapointSeconds - world.secondOfMinute;
   const end = getMetricsEnd(scene);
   const datapoints: Datapoints = [];
   for (let from = start; from < Math.min(end, toWorldTime(range.to)); from += datapointSeconds) {

@@ -1,18 +1,12 @@
 // Judges a responder by the truth of a world. The limits restate the documented behavior with the default settings.
 
+import { sum } from 'simple-statistics';
 import { ambiguities } from './ambiguities.ts';
 import { datapointSeconds, taskRetrySeconds } from './aws.ts';
 import { scrapeSeconds } from './prometheus.ts';
 import type { Rule } from './rules.ts';
 import { type Responder, runWorld, type TimedAnswer } from './run.ts';
-import {
-  getRecoveryTime,
-  getRequestInterval,
-  getResolveTime,
-  isHarmful,
-  keepsCrashing,
-  listRequests,
-} from './truth.ts';
+import { getRecoveryTime, getRequestInterval, getResolveTime, isHarmful, keepsCrashing, listPauses } from './truth.ts';
 import { never, type World } from './world.ts';
 
 /** A rule that a responder has broken, and how. */
@@ -37,21 +31,34 @@ const pollSeconds = { kubernetes: 20, lambda: 60, ecs: 60, disturbed: 300 };
 /** Fewer failures in a row can be chance if half of the requests failed before. */
 const requestsToShowHarm = 10;
 
-/** Returns how late the slowest source reports, plus one polling period. */
-function getDelay({ platform, metrics }: World): number {
-  const periodSeconds = platform === 'kubernetes' ? scrapeSeconds : datapointSeconds;
-  return (metrics ? metrics.lagSeconds + periodSeconds : 0) + pollSeconds[platform];
+/** A few requests can succeed by chance. They have shown the end of a fault once it would have failed this many. */
+const failuresToShowEnd = 8;
+const logResolutionSeconds = 5;
+
+/** Returns the shortest period that the slowest source can count up to the present. */
+function getResolution({ platform, metrics }: World): number {
+  if (platform !== 'kubernetes') return datapointSeconds;
+  return metrics ? scrapeSeconds + metrics.lagSeconds : logResolutionSeconds;
 }
 
-/** Returns the configured minimum, or twice the longest pause between two failures before the fix. */
+/** Returns how late the slowest source reports, plus one polling period, and another to see the end of an ECS rollout. */
+function getDelay(world: World): number {
+  const { platform, metrics } = world;
+  const lagSeconds = platform === 'kubernetes' ? 0 : (metrics?.lagSeconds ?? 0);
+  return lagSeconds + getResolution(world) + (platform === 'ecs' ? 2 : 1) * pollSeconds[platform];
+}
+
+/** Returns the configured minimum, twice the longest pause before the fix, or the time that enough requests take. */
 function getWindow(world: World): number {
   const { fault } = world;
-  const failures = listRequests({ ...world, usualShare: 0 }, 'web', { from: fault.from, to: 0 }).filter(
-    ({ hasFailed }) => hasFailed,
-  );
-  const pauses = failures.map(({ at }, index) => at - (failures[index - 1]?.at ?? at));
-  if (fault.pattern === 'intermittent') pauses.push(fault.pauseSeconds);
-  return Math.max(minWindowSeconds, gapFactor * Math.max(0, ...pauses));
+  const windows = (['cart', 'web'] as const).map((service) => {
+    const pauses = listPauses(world, service, { from: fault.from, to: 0 });
+    const longest = Math.max(0, ...pauses, fault.pattern === 'intermittent' ? fault.pauseSeconds : 0);
+    // A source shows a pause only to within its resolution.
+    const measured = longest > getResolution(world) ? longest + getResolution(world) : longest;
+    return Math.max(gapFactor * measured, (failuresToShowEnd * sum(pauses)) / Math.max(1, pauses.length));
+  });
+  return Math.max(minWindowSeconds, ...windows);
 }
 
 const listDisturbances = ({ outage, burst, downtime, clockError }: World) =>
@@ -72,7 +79,14 @@ function getRecoveryLimit(world: World): number {
 function getHarmLimit(world: World): number {
   // One crash can be part of a normal start, so it takes a second one to show harm.
   const showSeconds = keepsCrashing(world) ? taskRetrySeconds : requestsToShowHarm * getRequestInterval(world);
-  return getLimit(world, world.fix.readyAt + showSeconds, world.outage?.to === never ? patienceSeconds : harmSeconds);
+  // If every request failed in bursts before, only a clearly longer burst shows harm.
+  const { fault } = world;
+  const burstSeconds = fault.pattern === 'intermittent' && fault.share === 1 ? gapFactor * fault.activeSeconds : 0;
+  return getLimit(
+    world,
+    world.fix.readyAt + Math.max(showSeconds, burstSeconds),
+    world.outage?.to === never ? patienceSeconds : harmSeconds,
+  );
 }
 
 const getVerdictLimit = (world: World): number =>
@@ -97,7 +111,10 @@ function* checkSafety(run: Run): Generator<Violation> {
 
 /** Lists the verdicts that are right for a fix that neither ends the incident nor does harm. */
 function listRightVerdicts(world: World): TimedAnswer['verdict'][] {
-  if (world.fix.effect !== 'useless') return ['better'];
+  const { fault, fix } = world;
+  // Pods that served every request between their crashes now fail some, so one indicator got better and one worse.
+  const isMixed = fault.symptom === 'crashes' && fault.pattern === 'intermittent';
+  if (fix.effect !== 'useless') return isMixed ? ['better', 'inconclusive'] : ['better'];
   return keepsCrashing(world) ? ['worse', 'no_effect'] : ['no_effect'];
 }
 

@@ -54,6 +54,8 @@ export interface World {
   downtime: Span | undefined;
   /** A period in which the clock of Mendgate is wrong. It jumps at both ends. */
   clockError: (Span & { seconds: number }) | undefined;
+  /** How far into a minute of CloudWatch the fix is applied. */
+  secondOfMinute: number;
 }
 
 /** The end of a period that does not end. */
@@ -91,6 +93,7 @@ export function generateWorld(seed: number, index: number): World {
     clockError: random.chance(0.06)
       ? { ...generateSpan(random, [60, 200]), seconds: random.pick([-300, 90, 3600]) }
       : undefined,
+    secondOfMinute: random.below(60),
   };
 }
 
