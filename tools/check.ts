@@ -1,35 +1,62 @@
-// Usage: node tools/check.ts [CHECK...]
+// Usage: node tools/check.ts [--parallel] [CHECK...]
 // Runs the static checks, by default all of them. Continues after a failure so that one run reports every problem.
-import { spawnSync } from 'node:child_process';
+// `--parallel` runs two programs at a time, which is faster and needs twice the memory.
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { parseArgs } from 'node:util';
+import pLimit from 'p-limit';
 import solution from '../tsconfig.json' with { type: 'json' };
 
 const root = dirname(import.meta.dirname);
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { parallel: { type: 'boolean' } } });
+const limit = pLimit(values.parallel ? 2 : 1);
 
-type Command = readonly [program: string, ...args: string[]];
-
-const checks: Readonly<Record<string, readonly Command[]>> = {
-  // One process for each project, with one checker, needs the least memory. Each checker has its own copy of the types.
-  types: solution.references.map(({ path }) => ['tsc', '--project', path, '--checkers', '1']),
-  lint: [['biome', 'ci', '--error-on-warnings', '--max-diagnostics=20', '--colors=off']],
-  unused: [['knip', '--no-progress']],
-  docs: [['node', 'tools/generate-docs.ts', '--check']],
-};
-
-/** Runs a program of the repository's packages, prints its output if it fails, and returns whether it succeeded. */
-function run([program, ...args]: Command): boolean {
-  const { status, stdout, stderr, error } = spawnSync(join(root, 'node_modules', '.bin', program), args, {
-    cwd: root,
-    encoding: 'utf8',
-    // TypeScript is a Go program, whose heap otherwise grows to twice what it uses. The limit is a soft one.
-    env: { GOMEMLIMIT: '1800MiB', ...process.env, NO_COLOR: '1' },
-  });
-  if (error) console.log(`Could not run ${program}: ${error.message}. If it is missing, run \`npm ci\`.`);
-  else if (status !== 0) console.log(`${stdout}${stderr}`.trimEnd());
-  return status === 0;
+interface Result {
+  passed: boolean;
+  seconds: number;
 }
 
-const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(checks);
+const checks: Readonly<Record<string, () => Promise<Result>[]>> = {
+  types: checkTypes,
+  lint: () => [run('biome', 'ci', '--error-on-warnings', '--max-diagnostics=20', '--colors=off')],
+  unused: () => [run('knip', '--no-progress')],
+  docs: () => [run('node', 'tools/generate-docs.ts', '--check')],
+};
+
+/** Checks each project after those whose declarations it reads. The solution lists those before it. */
+function checkTypes(): Promise<Result>[] {
+  const results = new Map<string, Promise<Result>>();
+  for (const { path } of solution.references) {
+    const project: { references?: { path: string }[] } = JSON.parse(
+      readFileSync(join(root, path, 'tsconfig.json'), 'utf8'),
+    );
+    const referenced = Promise.all(project.references?.map((other) => results.get(join(path, other.path))) ?? []);
+    // One process for each project, with one checker, needs the least memory. Each checker has its own copy of the types.
+    const result = referenced.then(() => run('tsc', '--project', path, '--checkers', '1'));
+    results.set(path, result);
+  }
+  return [...results.values()];
+}
+
+/** Runs a program of the repository's packages when its turn comes, and prints its output if it fails. */
+function run(program: string, ...args: string[]): Promise<Result> {
+  // TypeScript is a Go program, whose heap otherwise grows to twice what it uses. The limit is a soft one.
+  const env = { GOMEMLIMIT: '1800MiB', ...process.env, NO_COLOR: '1' };
+  return limit(() => {
+    const { promise, resolve } = Promise.withResolvers<Result>();
+    const startedAt = performance.now();
+    execFile(join(root, 'node_modules', '.bin', program), args, { cwd: root, env }, (error, stdout, stderr) => {
+      if (typeof error?.code === 'string')
+        console.log(`Could not run ${program}: ${error.message}. If it is missing, run \`npm ci\`.`);
+      else if (error) console.log(`${stdout}${stderr}`.trimEnd());
+      resolve({ passed: error === null, seconds: (performance.now() - startedAt) / 1000 });
+    });
+    return promise;
+  });
+}
+
+const names = positionals.length > 0 ? positionals : Object.keys(checks);
 const unknown = names.find((name) => !Object.hasOwn(checks, name));
 if (unknown !== undefined) {
   console.error(`There is no check named "${unknown}". Choose from: ${Object.keys(checks).join(', ')}.`);
@@ -37,12 +64,14 @@ if (unknown !== undefined) {
 }
 
 let failures = 0;
-for (const name of names) {
-  const startedAt = performance.now();
-  const passed = checks[name]?.map(run).every(Boolean);
-  const duration = `${((performance.now() - startedAt) / 1000).toFixed(1)} s`;
-  console.log(`${passed ? 'passed' : 'FAILED'}  ${name.padEnd(6)} ${duration}`);
+async function runCheck(name: string): Promise<void> {
+  const results = await Promise.all(checks[name]?.() ?? []);
+  const passed = results.every((result) => result.passed);
+  const seconds = results.reduce((sum, result) => sum + result.seconds, 0);
+  console.log(`${passed ? 'passed' : 'FAILED'}  ${name.padEnd(6)} ${seconds.toFixed(1)} s`);
   if (!passed) failures++;
 }
+// The other checks run in turn beside the type check, which takes the longest and so should not wait for them.
+await pLimit(limit.concurrency).map(names, runCheck);
 console.log(`${names.length - failures} passed, ${failures} failed`);
 if (failures > 0) process.exitCode = 1;
