@@ -33,8 +33,8 @@ export const DiagnosisInput = z.strictObject({
   exhaustedFixes: z.array(ExhaustedFix).max(100),
 });
 
-/** An export is untrusted, and assessing it compares all indicators with each other. No stored record is this large. */
-const limits = { indicators: 2000, measurements: 200 };
+/** An export is untrusted, and the time to assess it grows faster than its size. No stored record is this large. */
+const limits = { indicators: 2000, measurements: 200, allMeasurements: 15_000 };
 
 /** Checks the length first, because Zod would otherwise validate every item of a list that is too long. */
 const boundedList = <T extends z.ZodType>(item: T, maxLength: number) =>
@@ -48,6 +48,9 @@ export const MeasuredFix = VerificationView.extend({
   indicators: boundedList(
     indicator.extend({ measurements: boundedList(indicator.shape.measurements.element, limits.measurements) }),
     limits.indicators,
+  ).refine(
+    (items) => items.flatMap(({ measurements }) => measurements).length <= limits.allMeasurements,
+    `must have at most ${limits.allMeasurements} measurements`,
   ),
 });
 export type MeasuredFix = z.infer<typeof MeasuredFix>;

@@ -59,7 +59,6 @@ export const Indicator = z.strictObject({
   measurements: z.array(Measurement),
 });
 export type Indicator = z.infer<typeof Indicator>;
-nameSchema({ Indicator }, 'Something that is measured before and after a fix.');
 
 /** How far a fix has taken effect. */
 export const Rollout = z.strictObject({

@@ -9,7 +9,6 @@ const maxListed = 3;
 const maxProofs = 2;
 /** What users notice comes first. */
 const proofOrder = ['requests', 'check', 'metric', 'errors', 'availability', 'trend', 'alert', 'cause'];
-const listFormat = new Intl.ListFormat('en');
 
 /** Says in clauses why some indicators are not good. */
 export const describeProblems = (trends: readonly Trend[]): string =>
@@ -44,7 +43,7 @@ export function describeRecovery(
     kind === 'requests' ? after.some(({ total }) => total) : kind === 'metric' || kind === 'check',
   );
   const passed = `All checks passed for ${formatSeconds(getWindow(evidence))}.`;
-  return `${passed} The recovery shows in ${listFormat.format(listed)}.${hasRequests ? '' : ' No requests were measured.'}`;
+  return `${passed} The recovery shows in ${listed.join(' and ')}.${hasRequests ? '' : ' No requests were measured.'}`;
 }
 
 /** Says how much of the window has passed. */

@@ -1,6 +1,6 @@
 // Measures whether a failure that takes a while to appear, such as a leak, is on its way back.
 import * as z from 'zod';
-import { Json } from '../../../../contracts/common/json.ts';
+import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
 import { formatResource, Resource } from '../../../../contracts/common/resource.ts';
 import { formatDuration, toMillis } from '../../../../contracts/common/time.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
@@ -81,7 +81,7 @@ async function readRisk(round: Round, id: string, previous: Risk): Promise<Indic
   const { risk, sample } = round.isBeforeFix
     ? { risk: previous, sample: before }
     : await inspect(round, resource, (cluster, view) => measureRisk(round, previous, cluster, view));
-  const state = Json.parse(JSON.parse(JSON.stringify(risk)));
+  const state = Json.parse(copyAsJson(risk));
   return recordSample(round, { id, name, resource, kind: 'trend', evidence: 'weak', state }, sample);
 }
 
