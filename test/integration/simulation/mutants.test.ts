@@ -72,7 +72,7 @@ const mutants: Mutant[] = [
     name: 'a step forward counts as time in which the target was stable',
     file: 'src/core/execution/verification/measure.ts',
     from: 'plannedSeconds + toleratedDelaySeconds',
-    to: 'isOn ? Infinity : $&',
+    to: '(isOn ? Infinity : $&)',
     seed: 20,
     simulation: { ...successfulFix, crashes: 0, disturbances: ['late check'] },
   },
