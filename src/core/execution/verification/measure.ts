@@ -23,9 +23,10 @@ import { readRunbookChecks } from './readers/runbook.ts';
 import { combineStates, type TargetReader, type TargetReading } from './readers/target-state.ts';
 import { readUsage } from './readers/usage.ts';
 import { selectWorkloads } from './readers/workloads.ts';
+import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval } from './schedule.ts';
-import { compact, isBad, round as roundTime, selectBefore, selectSince } from './timeline.ts';
+import { isBad, round as roundTime, selectBefore, selectSince } from './timeline.ts';
 import { getWindow } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
@@ -58,8 +59,6 @@ const controlReaders: Record<string, Reader> = {
   nodes: readNodes,
 };
 
-/** Keeps a verification well within the 400 KB of a DynamoDB item. */
-const maxMeasurements = { total: 1800, perIndicator: 80 };
 /** Covers the time that a check itself takes. */
 const toleratedDelaySeconds = 15;
 
@@ -259,9 +258,4 @@ function hasRecentFailure({ indicators, rollout, elapsedSeconds, windowSeconds }
     ({ relation, evidence, measurements }) =>
       relation === 'affected' && evidence === 'direct' && selectSince(measurements, since).some(isBad),
   );
-}
-
-function limitSize(indicators: readonly Indicator[]): Indicator[] {
-  const limit = Math.min(maxMeasurements.perIndicator, maxMeasurements.total / indicators.length);
-  return indicators.map((indicator) => ({ ...indicator, measurements: compact(indicator.measurements, limit) }));
 }

@@ -5,7 +5,6 @@ import type { Measurement } from '../../../contracts/remediation/verification.ts
 
 type Timeline = readonly Measurement[];
 
-const maxMessageLength = 400;
 /** The verdict depends most on the latest measurements, so they are never merged to save space. */
 const keptMeasurements = 3;
 /**
@@ -75,11 +74,11 @@ export function addMeasurements(timeline: Timeline, added: Timeline): Measuremen
  * Merges equal neighbors, and then the shortest ones until at most `limit` measurements are left. That never makes a
  * period look better than it was, and keeps the long pauses that the window depends on.
  */
-export function compact(timeline: Timeline, limit: number): Measurement[] {
+export function compact(timeline: Timeline, limit: number, messageLength = Infinity): Measurement[] {
   return [selectBefore(timeline), selectSince(timeline, 0)].flatMap((side) => {
     const merged = mergeEqual(side);
     while (merged.length > Math.max(limit / 2, keptMeasurements + 1)) mergeShortest(merged);
-    return merged.map((item) => trim(item, merged.findLast(({ is }) => is === item.is) === item));
+    return merged.map((item) => trim(item, merged.findLast(({ is }) => is === item.is) === item ? messageLength : 0));
   });
 }
 
@@ -128,13 +127,13 @@ function resize(item: Measurement, from: number, to: number): Measurement {
   return { ...item, from, to, total: item.total && (item.total * (to - from)) / (item.to - item.from) };
 }
 
-const trim = ({ from, to, is, value, total, message }: Measurement, keepsMessage: boolean): Measurement => ({
+const trim = ({ from, to, is, value, total, message }: Measurement, messageLength: number): Measurement => ({
   from: round(from),
   to: round(to),
   is,
   ...(value !== undefined && { value: Number(value.toPrecision(4)) }),
   ...(total !== undefined && { total: round(total) }),
-  ...(keepsMessage && message !== undefined && { message: truncateText(message, maxMessageLength) }),
+  ...(messageLength > 0 && message !== undefined && { message: truncateText(message, messageLength) }),
 });
 
 /** Rounds a time to milliseconds. */
