@@ -72,7 +72,9 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
   const isUndecided = (trend: Trend) => !failing.includes(trend) && (trend.hasRelapsed || trend.change === 'paused');
   if (rollout.is === 'complete' && hopeful.some(isUndecided)) return undefined;
   // An indicator without a baseline cannot show that nothing has changed while one with a baseline may still tell.
-  const mayTell = affected.some(({ before, change, indicator }) => before === 'bad' && change === 'unchanged' && indicator.kind === 'requests');
+  const mayTell = affected.some(
+    ({ before, change, indicator }) => before === 'bad' && change === 'unchanged' && indicator.kind === 'requests',
+  );
   if (mayTell && failing.every(({ before }) => before === 'unknown')) return undefined;
   const hasHelped = hopeful.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
   if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)

@@ -105,7 +105,10 @@ async function describeSilence(round: Round, object: Resource): Promise<Sample> 
   return { is: isServing ? 'unknown' : 'pending', message };
 }
 
-async function findStep({ cluster }: Round, { namespace = '' }: Resource): Promise<number> {
+/** A step that is known for the namespace is used again, because a source that has gone stale seems to have a long one. */
+async function findStep({ cluster, indicators }: Round, { namespace = '' }: Resource): Promise<number> {
+  for (const { id, resource, stepSeconds } of indicators)
+    if (stepSeconds && resource?.namespace === namespace && id === getCountsId(resource)) return stepSeconds;
   for (const seconds of steps) if ((await cluster.countRequests(namespace, seconds)).length > 0) return seconds;
   return maxStepSeconds;
 }

@@ -37,6 +37,8 @@ interface LogIndicator {
 }
 
 const minFailedShare = 0.05;
+/** Where requests failed before the fix, fewer failures are enough to show that a part of the fault remains. */
+const minRemainingShare = 0.03;
 /** Clients cause some 4xx responses. With fewer successes than this, the workload rejects what it should serve. */
 const minServedShare = 0.1;
 /** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
@@ -209,7 +211,7 @@ function measureLoggedRequests(
   const message = `${label} has logged too few requests to show whether they still fail`;
   return measureRequests(earlier, counts, {
     usualShare: baseline.usualFailedShare,
-    toleratedShare: getToleratedShare(baseline.usualFailedShare, minFailedShare),
+    toleratedShare: getToleratedShare(baseline.usualFailedShare, wasBad ? minRemainingShare : minFailedShare),
     silence: wasBad ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
   });
 }

@@ -1,5 +1,5 @@
 // The state of something that a plan changes or must make healthy, on any platform.
-import type { Instant } from '../../../../contracts/common/time.ts';
+import { type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { UsageChange } from '../../../../contracts/learning/episode.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
@@ -93,8 +93,20 @@ export function recordState(round: Round, definition: Definition, state: TargetS
   return recordSample(round, definition, { is: isSlow && !round.isBeforeFix ? 'pending' : 'bad', value, message });
 }
 
+/** Returns the share of the pods that have restarted, if the present may be only a pause between their crashes. */
+function getPausedShare(
+  round: Round,
+  { pauseSeconds = 0 }: Definition,
+  { restarts = {}, steadySince }: Passed,
+): number {
+  if (steadySince === undefined || secondsBetween(steadySince, round.now) >= pauseSeconds) return 0;
+  const counts = Object.values(restarts);
+  return counts.filter((count) => count > 0).length / Math.max(1, counts.length);
+}
+
 function recordHealth(round: Round, definition: Definition, state: TargetState & Passed): Indicator {
-  const { restarts = {}, steadySince, unhealthyShare: value } = state;
+  const { restarts = {}, steadySince } = state;
+  const value = state.unhealthyShare || getPausedShare(round, definition, state);
   if (round.isBeforeFix && value)
     return recordSample(round, definition, { is: 'bad', value, message: 'pods are ready only between failures' });
   const current = { ...definition, state: hashJson(restarts).slice(-16) };
