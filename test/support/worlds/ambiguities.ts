@@ -1,7 +1,7 @@
 // The worlds whose measurements are also those of a world with another right answer.
 
 import type { Rule } from './rules.ts';
-import { keepsCrashing } from './truth.ts';
+import { getRecoveryTime, keepsCrashing, listFailures, listPauses } from './truth.ts';
 import { never, type World } from './world.ts';
 
 /** A class of worlds in which some rules cannot be required. All other rules still apply to them. */
@@ -16,6 +16,19 @@ const countsRequests = ({ traffic, hasAccessLogs, metrics }: World): boolean =>
   traffic !== 'none' && (hasAccessLogs || metrics !== undefined);
 
 const hasRequestAlert = ({ alert, traffic }: World): boolean => alert?.watches === 'requests' && traffic !== 'stops';
+
+/** No run lasts longer than this after its fix, unless Mendgate is down. */
+const horizonSeconds = 2400;
+
+/** Whether requests go on failing after the fix, but with a pause as long as the window that the past calls for. */
+function pausesLongerThanEver(world: World): boolean {
+  const { fault, fix } = world;
+  if (getRecoveryTime(world) === fix.readyAt || world.traffic !== 'little') return false;
+  const before = listPauses(listFailures(world, 'web', { from: fault.from, to: 0 }));
+  const end = Math.min(fault.to, horizonSeconds);
+  const after = listPauses([fix.readyAt, ...listFailures(world, 'web', { from: fix.readyAt, to: end }), end]);
+  return Math.max(...after) >= Math.max(60, 2 * Math.max(0, ...before));
+}
 
 /** Every class of ambiguous worlds. A report counts the worlds of each. */
 export const ambiguities: readonly Ambiguity[] = [
@@ -51,6 +64,26 @@ export const ambiguities: readonly Ambiguity[] = [
       fault.pattern === 'intermittent' &&
       fault.symptom === 'requests' &&
       -fault.from < 2 * (fault.activeSeconds + fault.pauseSeconds),
+  },
+  {
+    reason:
+      'So few requests fail after the fix that they pause for twice as long as ever before, which looks like an end.',
+    waives: ['false-recovery', 'effect-misjudged', 'depends-on-phase'],
+    applies: pausesLongerThanEver,
+  },
+  {
+    reason:
+      'A burst of the fault meets at most four requests, which are too few to tell a partial fix from a useless one.',
+    waives: ['effect-misjudged', 'depends-on-phase'],
+    applies: ({ fault, fix, traffic }) =>
+      traffic === 'little' &&
+      fault.pattern === 'intermittent' &&
+      (fix.effect === 'partial' || fix.effect === 'useless'),
+  },
+  {
+    reason: 'Pods crashed now and then before a restore, so the first crashes of its pods look like the same fault.',
+    waives: ['harm-missed'],
+    applies: ({ fault, fix }) => fault.symptom === 'crashes' && fix.effect === 'crashes' && fix.isRestore,
   },
   {
     reason: 'A burst lasts for over a minute where nothing links a bystander to the service, so it looks like harm.',

@@ -6,7 +6,15 @@ import { datapointSeconds, taskRetrySeconds } from './aws.ts';
 import { scrapeSeconds } from './prometheus.ts';
 import type { Rule } from './rules.ts';
 import { type Responder, runWorld, type TimedAnswer } from './run.ts';
-import { getRecoveryTime, getRequestInterval, getResolveTime, isHarmful, keepsCrashing, listPauses } from './truth.ts';
+import {
+  getRecoveryTime,
+  getRequestInterval,
+  getResolveTime,
+  isHarmful,
+  keepsCrashing,
+  listFailures,
+  listPauses,
+} from './truth.ts';
 import { never, type World } from './world.ts';
 
 /** A rule that a responder has broken, and how. */
@@ -52,13 +60,13 @@ function getDelay(world: World): number {
 function getWindow(world: World): number {
   const { fault } = world;
   const windows = (['cart', 'web'] as const).map((service) => {
-    const pauses = listPauses(world, service, { from: fault.from, to: 0 });
+    const pauses = listPauses(listFailures(world, service, { from: fault.from, to: 0 }));
     const longest = Math.max(0, ...pauses, fault.pattern === 'intermittent' ? fault.pauseSeconds : 0);
     // A source shows a pause only to within its resolution.
     const measured = longest > getResolution(world) ? longest + getResolution(world) : longest;
     return Math.max(gapFactor * measured, (failuresToShowEnd * sum(pauses)) / Math.max(1, pauses.length));
   });
-  return Math.max(minWindowSeconds, ...windows);
+  return Math.ceil(Math.max(minWindowSeconds, ...windows));
 }
 
 const listDisturbances = ({ outage, burst, downtime, clockError }: World) =>
@@ -72,7 +80,9 @@ function getLimit(world: World, time: number, seconds: number): number {
 }
 
 function getRecoveryLimit(world: World): number {
-  const limit = getLimit(world, getRecoveryTime(world), getWindow(world));
+  // Among few requests, one of the usual failures looks like the fault, so the window may start again.
+  const windows = world.traffic === 'little' && world.usualShare > 0 ? 2 : 1;
+  const limit = getLimit(world, getRecoveryTime(world), windows * getWindow(world));
   return world.alert ? Math.max(limit, getLimit(world, getResolveTime(world), 0)) : limit;
 }
 

@@ -110,12 +110,15 @@ export function countRequests(world: World, service: Service, span: Span): { tot
   return { total: requests.length, failed: requests.filter(({ hasFailed }) => hasFailed).length };
 }
 
-/** Lists the seconds between the requests to a service that a fault or the fix has failed. */
-export function listPauses(world: World, service: Service, span: Span): number[] {
-  const requests = listRequests({ ...world, usualShare: 0, burst: undefined }, service, span);
-  const times = requests.filter(({ hasFailed }) => hasFailed).map(({ at }) => at);
-  return times.slice(1).map((at, index) => at - (times[index] ?? at));
-}
+/** Lists when a fault or the fix has failed requests to a service. */
+export const listFailures = (world: World, service: Service, span: Span): number[] =>
+  listRequests({ ...world, usualShare: 0, burst: undefined }, service, span).flatMap(({ at, hasFailed }) =>
+    hasFailed ? at : [],
+  );
+
+/** Lists the seconds between consecutive times. */
+export const listPauses = (times: readonly number[]): number[] =>
+  times.slice(1).map((at, index) => at - (times[index] ?? at));
 
 /** Whether the fix makes things worse. */
 export const isHarmful = ({ fix }: World): boolean => fix.effect === 'breaks-requests' || fix.effect === 'crashes';

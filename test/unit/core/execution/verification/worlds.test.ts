@@ -1,0 +1,50 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { mendgate } from '../../../../support/worlds/driver.ts';
+import { checkWorld } from '../../../../support/worlds/properties.ts';
+import type { Rule } from '../../../../support/worlds/rules.ts';
+import type { Answer, Responder } from '../../../../support/worlds/run.ts';
+import { generateWorld } from '../../../../support/worlds/world.ts';
+
+const seed = 1;
+const listIndexes = (length: number): number[] => Array.from({ length }, (_, index) => index);
+/** Each of these worlds has shown a different defect. */
+const regressions = [68, 85, 97, 110, 131, 171, 210, 293, 298];
+
+// To see a world's measurements, run `npm run score -- verification --show INDEX`.
+test.each([...listIndexes(10), ...regressions])('verification is safe, live and stable in world %i', async (index) => {
+  expect((await checkWorld(generateWorld(seed, index), mendgate)).violations).toEqual([]);
+});
+
+async function listBrokenRules(responder: Responder): Promise<Rule[]> {
+  const results = await Promise.all(listIndexes(100).map((index) => checkWorld(generateWorld(seed, index), responder)));
+  return results.flatMap(({ violations }) => violations.map(({ rule }) => rule));
+}
+
+test.each<[Answer['verdict'], Answer['action'], Rule[]]>([
+  ['inconclusive', 'ask', ['recovery-missed', 'effect-misjudged']],
+  ['recovered', 'keep', ['false-recovery', 'early-recovery', 'harm-missed']],
+  ['worse', 'roll_back', ['right-fix-undone', 'better-state-undone']],
+  ['pending', 'wait', ['no-verdict']],
+])('a responder that always says "%s" fails', async (verdict, action, expected) => {
+  const broken = await listBrokenRules(async () => async () => ({ verdict, action, message: '', waitSeconds: 300 }));
+  expect(broken).toEqual(expect.arrayContaining(expected));
+});
+
+test('a responder that trusts one count, and ignores a failed read, is not stable', async () => {
+  const broken = await listBrokenRules(async ({ evidence, clock }, { tenant }) => async () => {
+    const [source] = await evidence.open({ tenant });
+    const query = { namespace: 'shop', at: clock.now(), seconds: 30, budget: { calls: 1, bytes: 1, seconds: 1 } };
+    const counts = await source?.countRequests?.(query).catch(() => []);
+    const verdict = counts?.some(({ failedRequests }) => failedRequests > 0) ? 'no_effect' : 'recovered';
+    return { verdict, action: 'keep', message: '', waitSeconds: undefined };
+  });
+  expect(broken).toEqual(expect.arrayContaining(['depends-on-phase', 'depends-on-read']));
+});
+
+test('only the driver of the worlds imports the code under test', () => {
+  const folder = new URL('../../../../support/worlds/', import.meta.url);
+  const importsProduct = (name: string) =>
+    /src\/core\/(?!platform\/)/.test(readFileSync(new URL(name, folder), 'utf8'));
+  expect(readdirSync(folder).filter(importsProduct)).toEqual(['driver.ts']);
+});
