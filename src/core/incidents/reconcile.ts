@@ -7,6 +7,7 @@ import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
+import { isDisturbed } from '../execution/verification/assess.ts';
 import { isRechecked } from '../execution/verification/schedule.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -36,6 +37,8 @@ const maxBackoffSeconds = 300;
 const unansweredPauseSeconds = { min: 8 * 3600, max: 7 * 86_400 };
 /** After the incident that it waited for has ended, an incident has this long to be reported as recovered. */
 const recoveryGraceSeconds = 900;
+/** A disturbance that lasts this long after a fix is a problem of its own, so its alerts are investigated. */
+const disturbanceGraceSeconds = 900;
 
 interface State {
   incident: Incident;
@@ -167,8 +170,18 @@ function decide(state: State): NextStep {
   if (!incident.dirty || !isIdle || isPaused(state)) return 'none';
   const isDamped =
     incident.flapping && !hasNewAlerts(incident) && getInvestigationAge(state) < state.flapping.quietSeconds;
-  return isDamped ? 'later' : 'investigate';
+  return isDamped || awaitsDisturbedFix(state) ? 'later' : 'investigate';
 }
+
+/**
+ * Whether a fix is being measured through a disturbance. That raises alerts too, and investigating them would end the
+ * measuring, so that a right fix would never be reported as recovered.
+ */
+const awaitsDisturbedFix = ({ verifications, now }: State): boolean =>
+  verifications.some(
+    (item) =>
+      isRechecked(item, now) && secondsBetween(item.startedAt, now) < disturbanceGraceSeconds && isDisturbed(item),
+  );
 
 /**
  * Whether it is too soon to ask again for a plan that nobody answered. Each request sends several emails, and many

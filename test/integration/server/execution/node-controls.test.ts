@@ -1,6 +1,7 @@
 // @module-tag slow
 // Requests fail after the right fix for the demo's `cart`. These tests vary what a system pod on its node shows.
 import { expect, test } from 'vitest';
+import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
@@ -10,7 +11,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { event, pod } from '../../../support/builders/objects.ts';
-import { startTestServer } from '../../../support/server/http.ts';
+import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 
@@ -25,14 +26,13 @@ interface SystemPod {
   isOutsideProject?: boolean;
 }
 
-const outageSeconds = 200;
 const timeouts = {
   message: 'Readiness probe failed: Get "http://10.244.0.2:8181/ready": context deadline exceeded',
   count: 3,
   at: 10,
 };
 
-async function applyFix(system: SystemPod) {
+async function applyFix(system: SystemPod, outageSeconds = 200) {
   const { node, createdAt = -3600, readiness = { status: 'True', since: -3000 }, probe, error } = system;
   let approvedAt: string | undefined;
   const toTime = (seconds: number) => addSeconds(approvedAt ?? server.now(), seconds);
@@ -86,7 +86,7 @@ async function applyFix(system: SystemPod) {
     await server.until('a verdict', async () => (await listVerdicts())[position]);
     return (await requireItem(server.ports.store, schemas.verification, key, 'verification')).value;
   }
-  return { server, waitForVerdict };
+  return { server, request, waitForVerdict };
 }
 
 test.each<[string, SystemPod]>([
@@ -102,6 +102,34 @@ test.each<[string, SystemPod]>([
   });
   expect(await waitForVerdict(1)).toMatchObject({ verdict: 'recovered' });
   expect(server.appliedCount()).toBe(1);
+});
+
+const laterAlert = buildAlertmanagerPayload({
+  alertname: 'Unhealthy',
+  cluster: 'demo',
+  namespace: 'shop',
+  deployment: 'cart',
+});
+
+test('goes on measuring if the disturbance raises another alert', async () => {
+  const { server, request, waitForVerdict } = await applyFix({ probe: timeouts });
+  await waitForVerdict(0);
+  const { alerts } = await server.incident();
+  await server.deliver(laterAlert);
+  await server.drain();
+  expect(await server.incidents()).toMatchObject([{ id: request.incident, alerts: alerts + 1, status: 'escalated' }]);
+  await server.deliver(resolvePayload(laterAlert, server.now()));
+  expect(await waitForVerdict(1)).toMatchObject({ verdict: 'recovered' });
+  expect(await server.incident()).toMatchObject({ status: 'recovered' });
+});
+
+test('investigates that alert if the disturbance lasts for 15 minutes', async () => {
+  const { server, waitForVerdict } = await applyFix({ readiness: { status: 'False', since: 10 } }, Infinity);
+  const { startedAt } = await waitForVerdict(0);
+  await server.deliver(laterAlert);
+  const next = await server.until('an investigation', async () => (await server.incident()).investigation);
+  expect(secondsBetween(startedAt, next.startedAt)).toBeGreaterThanOrEqual(900);
+  expect(secondsBetween(startedAt, next.startedAt)).toBeLessThan(1100);
 });
 
 test.each<[string, SystemPod, string[]]>([
