@@ -130,8 +130,9 @@ export function hasFaultReturned(evidence: RecoveryEvidence): boolean {
   return disturbed.length === 0 && affected.some(isBack);
 }
 
-/** Whether a control has failed recently. */
-export const isDisturbed = (evidence: RecoveryEvidence): boolean => groupTrends(evidence).disturbed.length > 0;
+/** Whether a control has failed since the plan started. */
+export const wasDisturbed = (evidence: RecoveryEvidence): boolean =>
+  listTrends(evidence).some((trend) => showsDisturbance(trend, 0));
 
 function groupTrends(evidence: RecoveryEvidence): Groups {
   const all = listTrends(evidence);
