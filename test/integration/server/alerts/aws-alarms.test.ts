@@ -616,8 +616,8 @@ test.each(['diagnosed', 'submitted'])('a %s plan runs with an edit that the guar
 });
 
 test.each([
-  ['is back above its threshold', 12 * 2 ** 30, 'recovered', /the query of the alert "orders" no longer violates/],
-  ['stays below its threshold', 2 ** 30, 'escalated', /still returns 1070000000/],
+  ['is back above its threshold', 12 * 2 ** 30, 'recovered', /shows in the query of the alert "orders"/],
+  ['stays below its threshold', 2 ** 30, 'escalated', /returns 1070000000/],
   ['is no longer reported', undefined, 'escalated', /returns no data/],
 ])("verifies a fix with the alarm's own metric, which %s", async (_, valueAfter, status, reason) => {
   const database = createDatabase();
