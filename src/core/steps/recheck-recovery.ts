@@ -34,6 +34,8 @@ const done: Output = { verdict: 'done', waitSeconds: 1 };
 /** A metric's window shows a recovery within this time. Later readings would cost queries and show nothing new. */
 const metricLagSeconds = 300;
 
+/** The watch begins right after the check that gave the verdict, which it need not repeat. */
+const freshSeconds = 15;
 const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done' } as const;
 
 /** A user who closes the incident, or a new investigation, takes over from the fix. */
@@ -154,7 +156,7 @@ async function watchRecovery(
   const watchKey = keys.recoveryWatch(tenant, input.incident, proposal.value.id);
   const loadWatch = () => loadItem(store, schemas.verification, watchKey);
   const previous = (await loadWatch()) ?? (await requireItem(store, schemas.verification, key, 'verification'));
-  if (Math.abs(secondsBetween(previous.value.checkedAt, checks.now)) < settings.checkIntervalSeconds) return next;
+  if (Math.abs(secondsBetween(previous.value.checkedAt, checks.now)) < freshSeconds) return next;
   const watched = await measureAfterRecovery(checks, incident.value, previous.value, waitSeconds);
   // A cluster that cannot be read now may be readable at the next check.
   const hasReturned =

@@ -1,5 +1,4 @@
 import { describeStopRequest } from '../../contracts/incidents/control.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { StopRequest } from '../../contracts/remediation/remediation.ts';
 import {
   haveSymptomsEnded,
@@ -52,7 +51,7 @@ export const verifyRecovery = defineStep({
     // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
     // has asked it to stop.
     const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && !(await hasAwaitedAlertResolved(store, initial.incident.value, previous)))
+    if (dueInSeconds > 0 && (previous.reason !== 'alert' || (await findFiringAlert(store, initial.incident.value))))
       return { verdict: 'continue', waitSeconds: Math.min(dueInSeconds, getWakeInterval(previous)) } satisfies Output;
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     const { stopRequest } = proposal;
@@ -128,12 +127,6 @@ export const verifyRecovery = defineStep({
     });
   },
 });
-
-/** Whether the last check waited only for firing alerts, and none of them fires now. */
-async function hasAwaitedAlertResolved(store: Store, incident: Incident, { reason, indicators }: Verification) {
-  const wasFiring = indicators.some(({ kind, measurements }) => kind === 'alert' && measurements.at(-1)?.is === 'bad');
-  return reason === 'alert' && wasFiring && !(await findFiringAlert(store, incident));
-}
 
 /** Ends the verification as an approver asked. It shows nothing about the fix, so no further checks follow. */
 async function buildStop(

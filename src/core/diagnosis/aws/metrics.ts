@@ -20,7 +20,7 @@ export async function readSignals({ account, evidence, at }: Reading, { ref, sta
   const queries = listMetricQueries(ref, state);
   if (queries.size === 0) return {};
   const read = account.readMetrics([...queries.values()], getRange('metrics', at));
-  const results = await attempt(evidence, `metrics of ${formatAwsRef(ref)}`, read);
+  const results = await attempt(evidence, getMetricsSource(ref), read);
   return results ? Object.fromEntries([...queries.keys()].map((key, index) => [key, results[index] ?? []])) : {};
 }
 
@@ -120,3 +120,6 @@ function toKey(metric: AwsMetric, resourceDimensions: string | undefined): strin
 /** A metric that counts events has the value 1 for each, so only its sum says anything. */
 const isCount = (averages: Datapoints, sums: Datapoints): boolean =>
   averages.every(({ value }) => value >= 0 && value <= 1) && sums.every(({ value }) => Number.isInteger(value));
+
+/** Returns the source that a gap in a resource's metrics is reported with. */
+export const getMetricsSource = (ref: Parameters<typeof formatAwsRef>[0]): string => `metrics of ${formatAwsRef(ref)}`;

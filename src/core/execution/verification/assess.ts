@@ -97,7 +97,7 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
   if (lost.length > 0) return waitUpTo(patience.unknown, 'unreadable', lost);
   if (rollout.is !== 'complete')
     return waitUpTo(Math.max(deadlineSeconds, rollout.deadlineSeconds ?? 0), 'rollout', notGood);
-  if (open.every(({ indicator }) => indicator.kind === 'alert')) {
+  if (open.every(({ indicator, after }) => indicator.kind === 'alert' && after.at(-1)?.is === 'bad')) {
     // The plan that waits for this one may be what ends the alert.
     if (otherFix === 'blocked' || rollout.waitedSeconds >= window + alertResolveSeconds)
       return inconclusive('alert', describeProblems(open));

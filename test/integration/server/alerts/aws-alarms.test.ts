@@ -231,7 +231,7 @@ test.for([
 
 test.for([
   ['rules', 'recovered', /^All checks passed/],
-  ['the LLM', 'escalated', /^Applied, not verified: the resource is steady/],
+  ['the LLM', 'escalated', /^Applied, not verified: nothing that was measured/],
 ] as const)('after an alarm has lost its data, a fix by %s ends %s', async ([origin, status, reason]) => {
   const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
   const plan = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];

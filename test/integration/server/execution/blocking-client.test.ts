@@ -164,7 +164,7 @@ test('a Deployment that holds the lock is scaled to zero on request', async () =
 test('scaling the workload of the alert to zero is no recovery, although the alert resolves', async () => {
   const step = buildStep('workload.scale', 'Deployment/checkout', { replicas: 0 });
   const server = await startOutage({ holder: 'checkout', step, blamed: 'report' });
-  expect((await server.approve()).reason).toMatch(/not verified: .*checkout has no pods/);
+  expect((await server.approve()).reason).toMatch(/not verified: .*checkout: the workload is scaled to zero/);
 });
 
 test.each(['checkout', 'unknown'])('nothing is stopped if the holder is %s', async (holder) => {

@@ -215,7 +215,7 @@ describe('a plan without a cause', () => {
   ])('that %s a healthy workload is applied, not verified, and needs nobody', async (_, proposal) => {
     expect(await run(proposal, { scenario: 'demo-healthy' })).toMatchObject({
       status: 'closed',
-      reason: expect.stringMatching(/^Applied, not verified: .*no symptom/),
+      reason: expect.stringMatching(/^Applied, not verified: nothing that was measured/),
       succeeded: true,
       proposals: [{ status: 'unverified' }],
     });

@@ -12,7 +12,7 @@ import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../evide
 import { listPlanResources } from '../context.ts';
 import { addMeasurements, isBad, isConclusive, round as roundTime, selectBefore } from '../timeline.ts';
 import { minFailures } from '../window.ts';
-import { describeAwsGap, restoresAwsState } from './aws.ts';
+import { findMetricsGap, restoresAwsState } from './aws.ts';
 import { maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
@@ -81,11 +81,10 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
     state: previous?.state,
   };
   const view = findAwsView(record, resource);
-  const counts = view && Object.keys(view.metrics).length > 0 ? countMinutes(round, view, role) : undefined;
-  if (counts === undefined || counts.some(({ total, failed }) => !Number.isFinite(total) || failed < 0)) {
-    const reason = counts ? 'they have impossible values' : (describeAwsGap(record) ?? 'none were returned');
-    return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, reason));
-  }
+  const counts = view ? countMinutes(round, view, role) : [];
+  const isImpossible = counts.some(({ total, failed }) => !Number.isFinite(total) || failed < 0);
+  const gap = isImpossible ? 'they have impossible values' : findMetricsGap(record, resource);
+  if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
   const { plan } = round.proposal;
   const brokenAt = toElapsed(round, parseInstant(plan.action.params.at) ?? getIncidentStart(round));
   const state = State.safeParse(previous?.state).data ?? findNorm(counts, brokenAt);

@@ -6,11 +6,12 @@ import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { getMetricsSource } from '../../../diagnosis/aws/metrics.ts';
 import { isSteady } from '../../../diagnosis/causes/aws/ecs.ts';
 import { getAwsCause } from '../../../diagnosis/causes/aws/registry.ts';
 import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
 import { listPlanResources } from '../context.ts';
-import { type Definition, type Round, recordSample } from './round.ts';
+import { type Definition, type Round, recordSample, toUnreadable } from './round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from './target-state.ts';
 
 /** Instances must start and then report two datapoints, which basic monitoring publishes every five minutes. */
@@ -23,6 +24,15 @@ const deploymentSeconds = 60;
 export function describeAwsGap({ aws }: ClusterStateRecord): string | undefined {
   const [gap] = aws?.gaps ?? [];
   return gap && `${gap.source}: ${gap.reason.replace(/\.$/, '')}`;
+}
+
+/** Says why a resource or its metrics were not read, if so. A gap in other evidence does not hide a recovery. */
+export function findMetricsGap(record: ClusterStateRecord, resource: Resource): string | undefined {
+  const label = formatAwsRef(resource);
+  const view = findAwsView(record, resource);
+  if (view === undefined) return describeAwsGap(record) ?? `${label} was not read`;
+  if (Object.keys(view.metrics).length > 0) return undefined;
+  return record.aws?.gaps.find(({ source }) => source === getMetricsSource(resource))?.reason;
 }
 
 /** Whether a plan undoes a change to AWS resources. */
@@ -92,14 +102,10 @@ function readCause(round: Round, record: ClusterStateRecord): Indicator | undefi
   if (view && rule.isRecovered(view, precondition.facts)) return recordSample(round, definition, { is: 'good' });
   const problem = view && rule.detect(view)?.evidence.join('; ');
   if (problem !== undefined) return recordSample(round, definition, { is: 'bad', message: problem });
-  const gap = describeAwsGap(record);
-  const message = gap ?? `the state and metrics of ${label} do not show recovery`;
-  return recordSample(round, definition, { is: gap === undefined ? 'pending' : 'unknown', message });
-}
-
-function findNewDeployment(view: AwsView, fixedAt: Instant) {
-  const deployment = isViewOf(view, 'service') ? view.state.deployments[0] : undefined;
-  return (deployment?.createdAt ?? fixedAt) > addSeconds(fixedAt, -deploymentSeconds) ? deployment : undefined;
+  const gap = findMetricsGap(record, plan.target);
+  if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
+  const message = `the state and metrics of ${label} do not show recovery`;
+  return recordSample(round, definition, { is: 'pending', message });
 }
 
 /** The tasks of the deployment that is being replaced may go on failing, so only the new one counts. */
