@@ -160,7 +160,8 @@ async function watchRecovery(
   const watched = await measureAfterRecovery(checks, incident.value, previous.value, waitSeconds);
   // A cluster that cannot be read now may be readable at the next check.
   const hasReturned =
-    hasFaultReturned(watched) && !(await hasLaterRelease(checks, watched, recoveredAt).catch(() => true));
+    hasFaultReturned(watched) &&
+    hasFaultReturned(watched, await hasLaterRelease(checks, watched, recoveredAt).catch(() => true));
   const isDue = hasReturned || secondsBetween(recoveredAt, now) <= metricLagSeconds;
   const reading = isDue ? await readTarget(checks, incident.value, !hasReturned) : undefined;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {

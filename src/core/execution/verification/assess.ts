@@ -120,13 +120,17 @@ const inconclusive = (reason: Assessment['reason'], problems: string): Assessmen
   message: `Applied, not verified: ${problems}.`,
 });
 
-/** Whether a fault is back after a recovery. That only starts an investigation, so a relapse gets no extra time. */
-export function hasFaultReturned(evidence: RecoveryEvidence): boolean {
+/**
+ * Whether a fault is back after a recovery. That only starts an investigation, so a relapse gets no extra time.
+ *
+ * @param wasReleased - Set after a later release. Its failures are another fault, unless they have the same finding.
+ */
+export function hasFaultReturned(evidence: RecoveryEvidence, wasReleased = false): boolean {
   const { affected, disturbed } = groupTrends(evidence);
   const isBack = (trend: Trend) =>
     trend.indicator.kind === 'cause'
       ? trend.after.at(-1)?.is === 'bad'
-      : hasStayedBad({ ...trend, hasRelapsed: false }, evidence);
+      : !wasReleased && hasStayedBad({ ...trend, hasRelapsed: false }, evidence);
   return disturbed.length === 0 && affected.some(isBack);
 }
 

@@ -31,10 +31,10 @@ import { getWindow } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
 const targetReaders: Record<string, TargetReader> = {
-  kubernetes: readKubernetesTargets,
-  aws: readAwsTargets,
+  'Kubernetes objects': readKubernetesTargets,
+  'AWS resources': readAwsTargets,
   'plan probes': readPlanProbes,
-  runbook: readRunbookChecks,
+  "runbook's checks": readRunbookChecks,
 };
 /** These measure the watched workloads. */
 const workloadReaders: Record<string, Reader> = {

@@ -117,7 +117,7 @@ test('`apply --yes` shows a runbook, runs it and verifies it with the probes', a
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('recovered') });
 });
 
-test('a failing probe rolls back a Kubernetes plan', async () => {
+test('a failing probe fails a Kubernetes plan, whose rollback asks because the pods crashed before', async () => {
   const url = await serve((_request, response) => response.writeHead(503).end());
   const server = await startTestServer({
     config: (config) => ({
@@ -131,5 +131,9 @@ test('a failing probe rolls back a Kubernetes plan', async () => {
     }),
   });
   await server.deliver(server.alertPayload());
+  const request = await server.until('the plan', () => findPendingApproval(server));
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const question = await server.until('the question', () => findPendingApproval(server));
+  expect(question.confirmation?.message).toMatch(/^Roll back the change\? Not recovered: http probe/);
   expect(await approve(server)).toBe('rolled_back');
 });

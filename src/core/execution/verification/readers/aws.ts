@@ -108,6 +108,11 @@ function readCause(round: Round, record: ClusterStateRecord): Indicator | undefi
   return recordSample(round, definition, { is: 'pending', message });
 }
 
+function findNewDeployment(view: AwsView, fixedAt: Instant) {
+  const deployment = isViewOf(view, 'service') ? view.state.deployments[0] : undefined;
+  return (deployment?.createdAt ?? fixedAt) > addSeconds(fixedAt, -deploymentSeconds) ? deployment : undefined;
+}
+
 /** The tasks of the deployment that is being replaced may go on failing, so only the new one counts. */
 function findFailedDeployment(view: AwsView, fixedAt: Instant): string | undefined {
   const { failed = 0, taskDefinition } = findNewDeployment(view, fixedAt) ?? {};

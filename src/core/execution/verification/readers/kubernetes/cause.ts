@@ -118,7 +118,7 @@ function toSample(result: RevalidationResult | undefined): Sample {
   // The facts of a finding that is still present differ only because of the plan's own change.
   if (result.is === 'valid' || (result.is === 'changed' && result.signal === 'present'))
     return { is: 'bad', message: 'the original problem is still present' };
-  return { is: result.is === 'changed' && result.signal === undefined ? 'bad' : 'pending', message: result.message };
+  return { is: 'pending', message: result.message };
 }
 
 type SubjectContext = Round & { clusterState: ClusterState };
