@@ -5,7 +5,7 @@ import { isFailedRead, isSourceFailure } from '../../../../contracts/diagnosis/g
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { detectMetricChange, formatMetricChange } from '../../../evidence/metrics/changes.ts';
+import { detectMetricChange } from '../../../evidence/metrics/changes.ts';
 import { metricDefinitions } from '../../../evidence/metrics/definitions.ts';
 import { getDegradation, isLatencyNoise } from '../../../evidence/metrics/degradation.ts';
 import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
@@ -194,9 +194,10 @@ function compareWithUsual(object: Resource, { name, ...baseline }: State, values
     };
   const change = detectMetricChange({ name, labels: {}, baseline, baselineSource: 'past', current, samples: [] });
   if (change?.direction !== (isPercent ? 'down' : 'up')) return { is: 'good' };
+  const { label: metric, format } = metricDefinitions[name];
   return {
     is: 'bad',
     value: Math.abs(current - baseline.median),
-    message: `${label} has ${formatMetricChange(change)}`,
+    message: `${label} has ${metric} ${format(current)} (usually ${format(baseline.median)})`,
   };
 }
