@@ -1,4 +1,4 @@
-import { addSeconds, secondsBetween } from '../../contracts/common/time.ts';
+import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
