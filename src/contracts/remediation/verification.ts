@@ -89,6 +89,8 @@ export const RecoveryEvidence = z.strictObject({
   settings: RecoverySettings,
   /** Set if the symptoms go on until the plan's objects have worked off a queue. */
   hasBacklog: z.literal(true).optional(),
+  /** Set if an earlier fix has ended the symptoms, and this one removes their cause. It must only keep them away. */
+  followsMitigation: z.literal(true).optional(),
   /** Set if the incident has another unfinished fix. A `blocked` one waits for this plan's locks. */
   otherFix: z.enum(['pending', 'blocked']).optional(),
 });
@@ -159,7 +161,8 @@ export const haveSymptomsEnded = ({ verdict, reason }: Assessment): boolean =>
   verdict === 'recovered' || reason === 'other_fault';
 
 /** Says how a fix has failed, if it has. */
-export function getFailureMode({ verdict }: Assessment): FailureMode | undefined {
-  if (verdict === 'worse') return 'new_problem';
-  return verdict === 'no_effect' ? 'cause_persisted' : undefined;
+export function getFailureMode(verification: Verification): FailureMode | undefined {
+  if (!hasFixFailed(verification)) return undefined;
+  const finding = verification.indicators.find(({ kind }) => kind === 'cause')?.measurements.at(-1);
+  return verification.verdict === 'no_effect' || finding?.is === 'bad' ? 'cause_persisted' : 'new_problem';
 }

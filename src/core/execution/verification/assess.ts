@@ -38,7 +38,7 @@ export function assess(evidence: RecoveryEvidence): Assessment {
 /** Every indicator has been good for the whole window. */
 function assessHealth({ affected, otherFaults }: Groups, evidence: RecoveryEvidence): Assessment {
   const ended = affected.filter(provesRecovery);
-  if (ended.length === 0)
+  if (ended.length === 0 && !evidence.followsMitigation)
     return inconclusive('no_symptom', 'nothing that was measured showed the problem before the plan ran');
   if (otherFaults.length === 0) return { verdict: 'recovered', message: describeRecovery(ended, affected, evidence) };
   const message = `The symptoms that this fix was for have ended, but ${describeProblems(otherFaults)}.`;

@@ -16,7 +16,7 @@ import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './re
 import { readLogs } from './readers/logs.ts';
 import { readMetrics } from './readers/metrics.ts';
 import { readNodes } from './readers/nodes.ts';
-import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
+import { findOtherFixes, followsMitigation, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
 import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
 import { readRunbookChecks } from './readers/runbook.ts';
@@ -80,6 +80,7 @@ export async function startVerification(
     elapsedSeconds: 0,
     settings,
     ...(spec.type === 'kubernetes' && spec.hasBacklog && { hasBacklog: true }),
+    ...((await followsMitigation(context)) && { followsMitigation: true }),
     verdict: 'pending',
     message: 'not checked yet',
     baseline: null,
@@ -124,8 +125,8 @@ export async function checkRecovery(
   const indicators = limitSize(round.indicators).map(
     (indicator): Indicator => (isOwn(indicator.resource) ? indicator : { ...indicator, relation: 'other_fault' }),
   );
-  const evidence = { indicators, rollout, elapsedSeconds, settings, hasBacklog: previous.hasBacklog, otherFix };
-  const { verdict, reason, message, isRollbackSafe } = assess(evidence);
+  const evidence = { indicators, rollout, elapsedSeconds, settings, otherFix };
+  const { verdict, reason, message, isRollbackSafe } = assess({ ...previous, ...evidence });
   const next: Verification = {
     ...previous,
     ...evidence,

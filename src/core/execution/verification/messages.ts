@@ -43,7 +43,11 @@ export function describeRecovery(
     kind === 'requests' ? after.some(({ total }) => total) : kind === 'metric' || kind === 'check',
   );
   const passed = `All checks passed for ${formatSeconds(getWindow(evidence))}.`;
-  return `${passed} The recovery shows in ${listed.join(' and ')}.${hasRequests ? '' : ' No requests were measured.'}`;
+  const proof =
+    listed.length > 0
+      ? `The recovery shows in ${listed.join(' and ')}.`
+      : 'The symptoms have stayed away since their mitigation.';
+  return `${passed} ${proof}${hasRequests ? '' : ' No requests were measured.'}`;
 }
 
 /** Says how much of the window has passed. */

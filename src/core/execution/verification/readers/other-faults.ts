@@ -121,3 +121,11 @@ function listApplication(cluster: ClusterState, namespace: string | undefined, s
   );
   return [...path.flatMap(({ target }) => findView(cluster, target) ?? []), ...labeled];
 }
+
+/** Whether a plan restores a state in an incident that another fix has mitigated. */
+export async function followsMitigation({ ports, proposal }: CheckContext): Promise<boolean> {
+  if (!proposal.plan.isRestore) return false;
+  const partition = incidentPartition(proposal.tenant, proposal.incident);
+  const remediations = await loadItems(ports.store, schemas.remediation, partition, prefixes.remediation);
+  return remediations.some(({ value }) => value.outcome === 'recovered' && value.recovery === 'mitigated');
+}
