@@ -49,7 +49,7 @@ export const ambiguities: readonly Ambiguity[] = [
   },
   {
     reason: 'The traffic stops with the fix, so a service that works looks like one that hangs.',
-    waives: ['recovery-missed'],
+    waives: ['recovery-missed', 'effect-misjudged'],
     applies: (world) => world.traffic === 'stops' && countsRequests(world),
   },
   {

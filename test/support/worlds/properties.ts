@@ -173,9 +173,9 @@ function shiftPhase(world: World): World | undefined {
 /** Returns the same world with all of its reads, if the loss of some may have led to a recovery or a rollback. */
 function restoreReads(original: Run): World | undefined {
   const { world } = original;
-  return world.outage && (findRecovery(original) || findRollback(original))
-    ? { ...world, outage: undefined }
-    : undefined;
+  // If an outage delays the verdict until a fault has ended by itself, the recovery is due to the time and not to the read.
+  const hasRecovered = findRecovery(original) && world.fault.pattern !== 'self-ending';
+  return world.outage && (hasRecovered || findRollback(original)) ? { ...world, outage: undefined } : undefined;
 }
 
 function* checkStability(original: Run, twin: Run): Generator<Violation> {

@@ -51,7 +51,10 @@ function compareRequests({ stepSeconds = 0 }: Indicator, fault: Timeline, failur
   const [earlier, later] = [listBursts(fault), listBursts(failure)];
   const { mean = 0, peak = 0 } = getSize(earlier.flat()) ?? {};
   const share = getMeanValue(later.flat()) ?? 0;
-  if (share < margins.reduced * mean) return 'reduced';
+  // A burst that is shorter than a step has half the share if it falls into two, so such bursts are compared as a whole.
+  const areBrief = earlier.length > 1 && [...earlier, ...later].every((burst) => sumSeconds(burst) <= 2 * stepSeconds);
+  const remaining = areBrief ? getLargestBurst(later) / getLargestBurst(earlier) : share / mean;
+  if (remaining < margins.reduced) return 'reduced';
   if (Math.round(sumFailures(failure)) < minSample) return undefined;
   // This is at least two standard deviations of a share among so many requests.
   const chance = 1 / Math.sqrt(sumTotals(later.flat()));
@@ -62,13 +65,17 @@ function compareRequests({ stepSeconds = 0 }: Indicator, fault: Timeline, failur
   return sumSeconds(failure) - stepSeconds > bursts.factor * longest ? 'worse' : undefined;
 }
 
+/** Returns the seconds of a full outage that the largest burst amounts to. */
+const getLargestBurst = (found: readonly Timeline[]): number =>
+  Math.max(...found.map((burst) => sumSeconds(burst) * (getMeanValue(burst) ?? 0)));
+
 /** Divides failing requests at their pauses. A few requests that succeed by luck are no pause. */
 function listBursts(failure: Timeline): Measurement[][] {
   const share = getMeanValue(failure) ?? 1;
   const found: Measurement[][] = [];
   let start = 0;
   for (const pause of listRuns(failure, 'good').filter((run) => !isLuck(run, share))) {
-    const index = failure.findIndex((item) => item === pause[0]);
+    const index = failure.findIndex((item) => pause.includes(item));
     found.push(failure.slice(start, index));
     start = index + pause.length;
   }

@@ -76,7 +76,8 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     if (period) measurements = await measure(period, state.usualShare);
   } catch (error) {
     const failure = toUnreadable(name, toGapReason(error));
-    measurements = addMeasurements(measurements, [{ ...(unread ?? baseline), ...failure }]);
+    const period = unread ?? (state ? undefined : baseline);
+    if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
   }
   return recordPeriods(
     round,

@@ -37,7 +37,7 @@ interface LogIndicator {
 }
 
 const minFailedShare = 0.05;
-/** Where requests failed before the fix, fewer failures are enough to show that a part of the fault remains. */
+/** Where only the fault has ever failed requests, fewer failures are enough to show that a part of it remains. */
 const minRemainingShare = 0.03;
 /** Clients cause some 4xx responses. With fewer successes than this, the workload rejects what it should serve. */
 const minServedShare = 0.1;
@@ -211,7 +211,10 @@ function measureLoggedRequests(
   const message = `${label} has logged too few requests to show whether they still fail`;
   return measureRequests(earlier, counts, {
     usualShare: baseline.usualFailedShare,
-    toleratedShare: getToleratedShare(baseline.usualFailedShare, wasBad ? minRemainingShare : minFailedShare),
+    toleratedShare: getToleratedShare(
+      baseline.usualFailedShare,
+      wasBad && baseline.usualFailedShare === 0 ? minRemainingShare : minFailedShare,
+    ),
     silence: wasBad ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
   });
 }

@@ -55,7 +55,10 @@ function measureCount(timeline: readonly Measurement[], { failed, ...count }: Re
   const expected = Math.min(maxUsualShare, norm.usualShare) * count.total;
   const isBeyondChance = failed >= expected + 3 * Math.sqrt(expected) + minFailures;
   const since = Math.max(count.to - contextSeconds, count.from < 0 ? -Infinity : 0);
-  const recentShare = getMeanValue([...selectSince(timeline, since), good]) ?? 0;
+  const recent = [...selectSince(timeline, since), good];
+  // A usual failure must not weigh more because it is among the first requests that were measured.
+  const weight = norm.usualShare > 0 ? Math.min(1, sumSeconds(recent) / contextSeconds) : 1;
+  const recentShare = weight * (getMeanValue(recent) ?? 0);
   return isBeyondChance || recentShare > norm.toleratedShare ? { ...good, is: 'bad' } : good;
 }
 
