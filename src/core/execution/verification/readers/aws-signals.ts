@@ -99,8 +99,15 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   const recorded = selectBefore(previous?.measurements ?? []).filter(isConclusive);
   const timeline = addMeasurements(recorded, measureRequests([], before, state));
   const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
+  // A target group counts no requests while its service has no task, whichever plan repairs that.
+  const hadNoTasks =
+    isViewOf(view, 'targetGroup') &&
+    round.indicators.some((item) => item.kind === 'availability' && selectBefore(item.measurements).some(isBad));
   const hasStopped =
-    mustWork && state.wasActive && !timeline.some(isBad) && -stoppedAt > publishingSeconds + periodSeconds;
+    (mustWork || hadNoTasks) &&
+    state.wasActive &&
+    !timeline.some(isBad) &&
+    -stoppedAt > publishingSeconds + periodSeconds;
   if (hasStopped) timeline.push({ from: stoppedAt, to: 0, is: 'bad', message: `${label} had no ${role}` });
   timeline.push(...measureRequests(timeline, after, state));
   const silence = {
