@@ -1,5 +1,6 @@
 // Usage: npm run score -- verification [--seed N] [--count N] [--show INDEX]
 
+import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { Command, InvalidArgumentError } from 'commander';
 import { ambiguities } from '../../../test/support/worlds/ambiguities.ts';
@@ -7,7 +8,7 @@ import { mendgate } from '../../../test/support/worlds/driver.ts';
 import { checkWorld, type Violation } from '../../../test/support/worlds/properties.ts';
 import { rules } from '../../../test/support/worlds/rules.ts';
 import { toWorldTime } from '../../../test/support/worlds/sources.ts';
-import { generateWorld } from '../../../test/support/worlds/world.ts';
+import { generateWorld, type World } from '../../../test/support/worlds/world.ts';
 
 function parseWholeNumber(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('It must be a whole number.');
@@ -35,13 +36,20 @@ async function showWorld(seed: number, index: number): Promise<Violation[]> {
 }
 
 async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
-  const worlds = Array.from({ length: count }, (_, index) => generateWorld(seed, index));
+  const interruption = new AbortController();
+  process.once('SIGINT', () => interruption.abort());
+  const worlds: World[] = [];
   const found: (Violation & { index: number })[] = [];
-  for (const [index, world] of worlds.entries())
+  for (let index = 0; index < count && !interruption.signal.aborted; index++) {
+    // A world does no I/O, so without this no signal would be handled.
+    await setImmediate();
+    const world = generateWorld(seed, index);
+    worlds.push(world);
     for (const violation of (await checkWorld(world, mendgate)).violations) {
       console.log(`World ${index} (${world.platform}), ${violation.rule}: ${violation.detail}`);
       found.push({ ...violation, index });
     }
+  }
   console.log('\nWorlds in which some rules are waived:');
   for (const { applies, reason } of ambiguities) printCount(worlds.filter(applies).length, reason);
   printCount(worlds.filter((world) => ambiguities.some(({ applies }) => applies(world))).length, 'Any of these.');
@@ -49,7 +57,7 @@ async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
   for (const [rule, property] of Object.entries(rules))
     printCount(found.filter((violation) => violation.rule === rule).length, `${property}: ${rule}`);
   console.log(
-    `\n${new Set(found.map(({ index }) => index)).size} of ${count} worlds of seed ${seed} have a violation.`,
+    `\n${new Set(found.map(({ index }) => index)).size} of ${worlds.length} worlds of seed ${seed} have a violation.`,
   );
   return found;
 }
