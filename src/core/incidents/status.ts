@@ -73,3 +73,10 @@ const maxRefreshAgeSeconds = 300;
 /** Whether evidence must be collected again because new alerts joined the incident. */
 export const hasStaleEvidence = ({ dirty, openedAt, investigation }: Incident, now: Instant): boolean =>
   dirty && secondsBetween(investigation?.startedAt ?? openedAt, now) < maxRefreshAgeSeconds;
+
+/** An investigation that starts within this time of a measured failure was started because of it. */
+const measuredFailureSeconds = 300;
+
+/** Whether verification has just measured that the problem goes on. A diagnosis that finds nothing does not refute that. */
+export const hasMeasuredFailure = ({ recurredAt }: Incident, now: Instant): boolean =>
+  recurredAt !== undefined && secondsBetween(recurredAt, now) < measuredFailureSeconds;

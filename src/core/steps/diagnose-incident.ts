@@ -18,7 +18,7 @@ import { buildReadingWrites, loadReading, measure, selectQuery } from '../incide
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
 import { findRootCauseOwner, findScanOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
-import { hasStaleEvidence } from '../incidents/status.ts';
+import { hasStaleEvidence, hasMeasuredFailure } from '../incidents/status.ts';
 import { buildEnding, combine, fromStep, requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
@@ -118,7 +118,8 @@ async function prepareDiagnosis(
   // The earlier chart has the attempts so far. After those, a finding may have no metric of its own.
   const chart = own && !isJsonEqual(own.source, earlier?.source) ? own : earlier;
   const measures = { workload: result.workload, chart, query: selectQuery(queries, chart) };
-  const verdict = health === 'healthy' && hasFiringAlerts(next) ? 'unexplained' : health;
+  const verdict =
+    health === 'healthy' && (hasFiringAlerts(next) || hasMeasuredFailure(next, now)) ? 'unexplained' : health;
   return {
     output: { verdict: scan.owner ? 'merged' : verdict, owner },
     writes: [
@@ -158,11 +159,14 @@ function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: bool
   const wasExamined = gap !== undefined && (gap.observations !== undefined || isUnexplained(gap));
   const gapReason = wasExamined ? gap.reason : `${prefix}: ${gap?.reason ?? 'unknown'}`;
   const alertState = isFiring ? 'the alert is still firing, but ' : 'the alert has no data, and ';
+  const withoutAlert = hasMeasuredFailure(incident, now)
+    ? 'the problem was not over after the last fix, but no cause was found'
+    : 'no problems were found and the alert has resolved';
   const reason = {
     unhealthy: diagnosis.findings[0]?.cause.title ?? 'a problem was found',
     healthy: hasFiringAlerts(incident)
       ? `${incident.source === 'manual' ? '' : alertState}no cause was found`
-      : 'no problems were found and the alert has resolved',
+      : withoutAlert,
     unknown: starting ? `too early to tell: ${starting.message}` : gapReason,
   }[health];
   return { ...incident, health, diagnosis, reason, updatedAt: now };

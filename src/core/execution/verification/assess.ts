@@ -59,23 +59,20 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
   if (rollout.is === 'running') return inconclusive('rollout', `${problems}, and the rollout has not ended`);
 
   const hopeful = affected.filter((trend) => mayHaveImproved(trend, evidence));
-  const isComparable = failing.every(({ before }) => before !== 'unknown') && !affected.some(hasUnreadPeriod);
   const failure = {
     message: `Not recovered: ${problems}.`,
-    ...(hopeful.length === 0 && isComparable && { isRollbackSafe: true as const }),
+    ...(hopeful.length === 0 && isComparable(failing, affected) && { isRollbackSafe: true as const }),
   };
   if (failing.some((trend) => isWorse(trend, affected))) {
     const [improved] = hopeful;
-    if (improved === undefined) return { verdict: 'worse', ...failure };
-    return inconclusive('mixed', `${problems}, although ${improved.indicator.name} got better after the fix`);
+    if (improved)
+      return inconclusive('mixed', `${problems}, although ${improved.indicator.name} got better after the fix`);
+    const lagging = findLaggingSymptom(failing, affected, evidence);
+    if (lagging) return inconclusive('mixed', `${problems}, and ${lagging.indicator.name} cannot show the fix yet`);
+    return { verdict: 'worse', ...failure };
   }
   const isUndecided = (trend: Trend) => !failing.includes(trend) && (trend.hasRelapsed || trend.change === 'paused');
-  if (rollout.is === 'complete' && hopeful.some(isUndecided)) return undefined;
-  // An indicator without a baseline cannot show that nothing has changed while one with a baseline may still tell.
-  const mayTell = affected.some(
-    ({ before, change, indicator }) => before === 'bad' && change === 'unchanged' && indicator.kind === 'requests',
-  );
-  if (mayTell && failing.every(({ before }) => before === 'unknown')) return undefined;
+  if ((rollout.is === 'complete' && hopeful.some(isUndecided)) || awaitsComparison(failing, affected)) return undefined;
   const hasHelped = hopeful.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
   if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)
     return { verdict: 'better', reason: 'partial', message: failure.message };
@@ -173,7 +170,10 @@ function hasStayedBad(trend: Trend, { rollout, hasBacklog }: RecoveryEvidence): 
   if (isPartOfRollout && rollout.is !== 'complete') return rollout.is !== 'running' && after.at(-1)?.is === 'bad';
   if (change === 'worse') return badSeconds >= patience.worse;
   if (rollout.is === 'running' || hasBacklog) return false;
-  return badSeconds >= (change === 'reduced' || hasRelapsed ? patience.lingering : patience.unchanged);
+  if (change === 'reduced' || hasRelapsed) return badSeconds >= patience.lingering;
+  const isNewOutage =
+    trend.before === 'unknown' && indicator.kind === 'requests' && (after.at(-1)?.value ?? 0) >= outageShare;
+  return badSeconds >= (isNewOutage ? patience.worse : patience.unchanged);
 }
 
 /** Whether anything speaks for the fix. Pods that are healthy only until they crash do not. */
@@ -199,6 +199,22 @@ function isWorse({ indicator, change }: Trend, affected: readonly Trend[]): bool
 const provesRecovery = ({ indicator, before, after }: Trend): boolean =>
   before === 'bad' && (indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0);
 
-/** Whether an improvement could have been missed. */
-const hasUnreadPeriod = ({ before, after }: Trend): boolean =>
-  before === 'bad' && after.some(({ is }) => is === 'unknown');
+/** Whether every failure has a baseline, and no improvement can have been missed. */
+const isComparable = (failing: readonly Trend[], affected: readonly Trend[]): boolean =>
+  failing.every(({ before }) => before !== 'unknown') &&
+  !affected.some(({ before, after }) => before === 'bad' && after.some(({ is }) => is === 'unknown'));
+
+/** An indicator without a baseline cannot show that nothing has changed while one with a baseline may still tell. */
+const awaitsComparison = (failing: readonly Trend[], affected: readonly Trend[]): boolean =>
+  failing.every(({ before }) => before === 'unknown') &&
+  affected.some(
+    ({ before, change, indicator }) => before === 'bad' && change === 'unchanged' && indicator.kind === 'requests',
+  );
+
+/** If only new failures are known, finds a symptom whose source has had no time to show that the fix has ended it. */
+function findLaggingSymptom(failing: readonly Trend[], affected: readonly Trend[], evidence: RecoveryEvidence) {
+  const { rollout, elapsedSeconds } = evidence;
+  if (rollout.is !== 'complete' || failing.some(({ before }) => before === 'bad')) return undefined;
+  const seconds = elapsedSeconds - (rollout.effectAt ?? 0);
+  return affected.find(({ before, indicator: { lagSeconds = 0 } }) => before === 'bad' && seconds < lagSeconds);
+}

@@ -26,7 +26,7 @@ import { selectWorkloads } from './readers/workloads.ts';
 import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval } from './schedule.ts';
-import { isBad, round as roundTime, selectBefore, selectSince } from './timeline.ts';
+import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 import { getWindow } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
@@ -117,7 +117,7 @@ export async function checkRecovery(
     if (round.mayRecover) await updateWorkloads(round);
     await runReaders(round, symptomReaders);
     const isFailing = hasRecentFailure(round);
-    if (isFailing) await runReaders(round, controlReaders);
+    if (isFailing) await runReaders(round, controlReaders, 'control');
     if (isFailing || round.mayRecover)
       await runReaders(round, { 'other faults': (current) => readOtherFaults(current, otherFault, findOtherOutage) });
   }
@@ -158,7 +158,7 @@ export async function measureAfterRecovery(
   const targets = await readTargets(round);
   round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
   await runReaders(round, workloadReaders);
-  if (hasRecentFailure(round)) await runReaders(round, controlReaders);
+  if (hasRecentFailure(round)) await runReaders(round, controlReaders, 'control');
   const { indicators, rollout, elapsedSeconds, now } = round;
   const times = { elapsedSeconds, checkedAt: now, nextCheckAt: addSeconds(now, intervalSeconds) };
   return { ...previous, ...times, rollout, indicators: limitSize(indicators) };
@@ -235,10 +235,13 @@ async function readTargets(round: Round): Promise<TargetReading[]> {
 }
 
 /** An error does not show that the fix has failed or worked, so it makes the reader's indicators unknown. */
-async function runReaders(round: Round, readers: Record<string, Reader>): Promise<void> {
+async function runReaders(
+  round: Round,
+  readers: Record<string, Reader>,
+  relation?: Indicator['relation'],
+): Promise<void> {
   for (const [reader, read] of Object.entries(readers)) {
     const own = { ...round, reader };
-    const relation = readers === controlReaders ? 'control' : 'affected';
     replaceIndicators(
       round,
       reader,

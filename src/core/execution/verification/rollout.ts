@@ -2,7 +2,7 @@
 import type { Rollout } from '../../../contracts/remediation/verification.ts';
 import { type Round, toElapsed } from './readers/round.ts';
 import type { TargetState } from './readers/target-state.ts';
-import { round as roundTime } from './timeline.ts';
+import { roundTime } from './timeline.ts';
 
 /** Pods that fail this long after the last progress are not merely waiting for each other. */
 const stallSeconds = 75;

@@ -20,7 +20,7 @@ export const isBad = ({ is }: Measurement): boolean => is === 'bad';
 export const isConclusive = ({ is }: Measurement): boolean => is === 'good' || is === 'bad';
 
 /** Adds up the observed time. Times have millisecond precision, which rounding errors must not undercut. */
-export const sumSeconds = (timeline: Timeline): number => round(sum(timeline.map(({ from, to }) => to - from)));
+export const sumSeconds = (timeline: Timeline): number => roundTime(sum(timeline.map(({ from, to }) => to - from)));
 
 /** Adds up the counted requests or log entries. */
 export const sumTotals = (timeline: Timeline): number => sum(timeline.map(({ total = 0 }) => total));
@@ -93,7 +93,7 @@ function mergeEqual(timeline: Timeline): Measurement[] {
 }
 
 const continues = (earlier: Measurement, later: Measurement): boolean =>
-  round(earlier.to) === round(later.from) &&
+  roundTime(earlier.to) === roundTime(later.from) &&
   earlier.is === later.is &&
   earlier.value === later.value &&
   Boolean(earlier.total) === Boolean(later.total);
@@ -128,13 +128,13 @@ function resize(item: Measurement, from: number, to: number): Measurement {
 }
 
 const trim = ({ from, to, is, value, total, message }: Measurement, messageLength: number): Measurement => ({
-  from: round(from),
-  to: round(to),
+  from: roundTime(from),
+  to: roundTime(to),
   is,
   ...(value !== undefined && { value: Number(value.toPrecision(4)) }),
-  ...(total !== undefined && { total: round(total) }),
+  ...(total !== undefined && { total: roundTime(total) }),
   ...(messageLength > 0 && message !== undefined && { message: truncateText(message, messageLength) }),
 });
 
 /** Rounds a time to milliseconds. */
-export const round = (value: number): number => Math.round(1000 * value) / 1000 || 0;
+export const roundTime = (value: number): number => Math.round(1000 * value) / 1000 || 0;

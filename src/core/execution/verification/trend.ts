@@ -6,7 +6,7 @@ import {
   getMeanValue,
   isBad,
   listRuns,
-  round,
+  roundTime,
   selectBefore,
   selectLastRun,
   selectSince,
@@ -128,7 +128,7 @@ function selectPresentFailure(indicator: Indicator, timing: Timing): Measurement
   const share = Math.max(minRemainingShare, getMeanValue(selectFailure(timeline)) ?? 1);
   const isCounted = kind === 'requests' && sumTotals(bad) > 0 && !isStray(indicator, bad);
   const isBreak = (from: number, to: number, seconds: number) =>
-    round(to - from) >= seconds && !(isCounted && isLuck(selectSince(selectBefore(timeline, to), from), share));
+    roundTime(to - from) >= seconds && !(isCounted && isLuck(selectSince(selectBefore(timeline, to), from), share));
   const last = bad.at(-1);
   if (last === undefined || isBreak(last.to, timeline.at(-1)?.to ?? 0, timing.endedSeconds)) return [];
   const first = bad.findLast(

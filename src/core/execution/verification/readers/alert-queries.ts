@@ -27,7 +27,7 @@ import {
 import { interpretAlarm, type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
 import { getSpacing, isAlertSeries, listTimes, listViolations } from '../../../diagnosis/alert-query/series.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
-import { isBad, round as roundTime, selectSince } from '../timeline.ts';
+import { isBad, roundTime, selectSince } from '../timeline.ts';
 import { maxExtendedWindowSeconds } from '../window.ts';
 import {
   type Definition,

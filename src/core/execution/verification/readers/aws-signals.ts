@@ -10,7 +10,7 @@ import type { Indicator, Measurement } from '../../../../contracts/remediation/v
 import { getMedian } from '../../../diagnosis/alert-query/series.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
 import { listPlanResources } from '../context.ts';
-import { addMeasurements, isBad, isConclusive, round as roundTime, selectBefore } from '../timeline.ts';
+import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../timeline.ts';
 import { minFailures } from '../window.ts';
 import { findMetricsGap, restoresAwsState } from './aws.ts';
 import { maxUsualShare, measureRequests, type RequestCount } from './requests.ts';

@@ -7,7 +7,7 @@ import type { Indicator, Measurement, WatchedWorkload } from '../../../../contra
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { addMeasurements } from '../timeline.ts';
-import { getToleratedShare, maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
+import { getToleratedShare, getUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
   findIndicator,
@@ -32,7 +32,7 @@ const minFailedShare = 0.03;
 const concurrency = 4;
 
 /** It is set once the time before the fix has been read. */
-const State = z.object({ usualShare: z.number() });
+const State = z.object({ usualShare: z.number(), usualRate: z.number() });
 
 /** Returns the ID of the indicator for a workload's counted requests. */
 export const getCountsId = (workload: Resource): string => `counts ${toTargetKey(workload)}`;
@@ -52,8 +52,8 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
   let state = State.safeParse(previous?.state).data;
   const unread = getUnreadPeriod(round, measurements);
 
-  async function measure(period: Period, usualShare: number): Promise<Measurement[]> {
-    const norm = { usualShare, toleratedShare: getToleratedShare(usualShare, minFailedShare) };
+  async function measure(period: Period, { usualShare, usualRate }: z.infer<typeof State>): Promise<Measurement[]> {
+    const norm = { usualShare, usualRate, toleratedShare: getToleratedShare(usualShare, minFailedShare) };
     const silence = relation === 'control' ? undefined : { ...(await describeSilence(round, object)), minSeconds: 0 };
     const whole = await count(round, object, period, stepSeconds ?? maxStepSeconds);
     if (whole.total > 0) stepSeconds ??= await findStep(round, object);
@@ -68,12 +68,13 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
   try {
     assertClockAfterStart(round);
     if (state === undefined) {
-      const usualShare = getUsualShare(await count(round, object, usual, 0));
-      measurements = await measure(baseline, usualShare);
-      state = { usualShare };
+      const earlier = await count(round, object, usual, 0);
+      const norm = { usualShare: getUsualShare(earlier), usualRate: earlier.total / (usual.to - usual.from) };
+      measurements = await measure(baseline, norm);
+      state = norm;
     }
     const period = unread && getCountedPeriod(round, unread, stepSeconds);
-    if (period) measurements = await measure(period, state.usualShare);
+    if (period) measurements = await measure(period, state);
   } catch (error) {
     const failure = toUnreadable(name, toGapReason(error));
     const period = unread ?? (state ? undefined : baseline);
@@ -95,9 +96,6 @@ function getCountedPeriod({ rollout }: Round, { from, to }: Period, stepSeconds 
   if (to - effectAt < stepSeconds) return undefined;
   return { from: stepSeconds > Math.min(...steps) ? Math.max(effectAt, from - 2 * stepSeconds) : from, to };
 }
-
-const getUsualShare = ({ failed, total }: RequestCount): number =>
-  total > 0 && failed / total <= maxUsualShare ? failed / total : 0;
 
 /** A workload without ready pods has nothing to report. Its availability says whether that is bad. */
 async function describeSilence(round: Round, object: Resource): Promise<Sample> {

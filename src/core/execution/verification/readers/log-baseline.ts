@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { hashJson } from '../../../platform/store/hash.ts';
 import { minFailures } from '../window.ts';
 import { countErrors, countRequests, type LogEvent } from './log-events.ts';
+import { getUsualShare } from './requests.ts';
 
 /** An error that must stop. */
 const WatchedError = z.object({
@@ -23,6 +24,8 @@ export const LogBaseline = z.object({
   usualErrors: z.array(z.string()),
   usualFailedShare: z.number(),
   usualAbandonedShare: z.number(),
+  /** Whether it rejected nearly all requests before the fix too. */
+  wasRejecting: z.boolean(),
   /** Whether it logs its ordinary work, so that an empty log means that it does none. */
   logsWork: z.boolean(),
 });
@@ -38,6 +41,12 @@ const errorShares = { rare: 0.01, frequent: 0.1 };
 const defaultAbandonedShare = 0.05;
 /** A workload that logs this many ordinary entries per second is not silent for half of a window. */
 const minWorkRate = 0.1;
+/** Clients cause some 4xx responses. With more than this share, the workload rejects what it should serve. */
+const maxRejectedShare = 0.9;
+
+/** Whether nearly all requests in a log have a 4xx status. */
+export const isRejecting = (events: readonly LogEvent[]): boolean =>
+  countRequests(events, 'rejected') > maxRejectedShare * countRequests(events);
 
 /** Returns a short key for the template of an error. */
 export const toErrorKey = (template: string): string => hashJson(template).slice(-12);
@@ -69,7 +78,8 @@ export function buildLogBaseline(logs: readonly Log[], usual: Log | undefined, q
   return {
     errors: [...errors.values()].sort((a, b) => Number(b.isCited) - Number(a.isCited)).slice(0, maxErrors),
     usualErrors: oldErrors.slice(0, maxUsualErrors),
-    usualFailedShare: countRequests(earlier, 'failed') / Math.max(1, requests),
+    usualFailedShare: getUsualShare({ failed: countRequests(earlier, 'failed'), total: requests }),
+    wasRejecting: isRejecting(logs[0]?.events ?? []),
     usualAbandonedShare: requests > 0 ? countRequests(earlier, 'abandoned') / requests : defaultAbandonedShare,
     logsWork: countRequests(logs[0]?.events ?? []) > 0 || work.length / readSeconds >= minWorkRate,
   };

@@ -5,7 +5,7 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
 import { minFailures } from '../window.ts';
-import { buildLogBaseline, LogBaseline, toErrorKey, type WatchedError } from './log-baseline.ts';
+import { buildLogBaseline, isRejecting, LogBaseline, toErrorKey, type WatchedError } from './log-baseline.ts';
 import {
   countErrors,
   countRequests,
@@ -24,6 +24,7 @@ import {
   type Period,
   type Round,
   recordPeriods,
+  type Sample,
   toUnreadable,
 } from './round.ts';
 import { listDiagnosedErrors, listWatched } from './workloads.ts';
@@ -38,9 +39,7 @@ interface LogIndicator {
 
 const minFailedShare = 0.05;
 /** Where only the fault has ever failed requests, fewer failures are enough to show that a part of it remains. */
-const minRemainingShare = 0.03;
-/** Clients cause some 4xx responses. With fewer successes than this, the workload rejects what it should serve. */
-const minServedShare = 0.1;
+const minLeftoverShare = 0.03;
 /** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
 const dominantShare = 0.5;
 /** An error has stopped if it is both this small a share of the log, and this small a part of its earlier rate. */
@@ -81,9 +80,16 @@ async function readWorkload(round: Round, workload: WatchedWorkload): Promise<In
   if (unread && after) add(after, unread);
   // A log that Mendgate was never allowed to read is not one of its sources.
   const wasRead = timelines.some(({ measurements }) => sumTotals(measurements) > 0);
-  if (after?.is === 'not_allowed' && !wasRead) return [];
+  if (after?.is === 'not_allowed' && !wasRead && !wasRevoked(round, workload, after.reason)) return [];
   return timelines.map(({ definition, measurements }) => recordPeriods(round, definition, measurements));
 }
+
+/** Whether the diagnosis could still read logs in the namespace of a workload whose log is now forbidden. */
+const wasRevoked = ({ incident }: Round, { object }: WatchedWorkload, reason: string): boolean =>
+  reason === 'forbidden' &&
+  (incident.diagnosis?.observations ?? []).some(
+    (item) => item.type === 'log' && item.resource.namespace === object.namespace,
+  );
 
 const getRequestsId = (workload: Resource): string => `logged requests ${toTargetKey(workload)}`;
 
@@ -128,10 +134,9 @@ function defineIndicators(
       id: getRequestsId(object),
       name: `the logged requests to ${label}`,
       kind: 'requests',
-      evidence: baseline.usualFailedShare > maxUsualShare ? 'indirect' : 'direct',
       state,
     },
-    measure: (log, earlier) => measureLoggedRequests(log, earlier, baseline, label),
+    measure: (log, earlier) => measureLoggedRequests(log, earlier, baseline, { object, relation }),
   };
   if (relation === 'control') return [requests];
   // An error of unknown age is noise if a probe or an alert on requests shows that they succeed.
@@ -166,56 +171,55 @@ function defineIndicators(
   return [requests, ...errors, others];
 }
 
+/** Says why requests that did not fail do not show that a workload works, if so. */
+function findDoubt(
+  events: readonly LogEvent[],
+  areTimeouts: boolean,
+  { wasRejecting }: LogBaseline,
+  label: string,
+): Sample | undefined {
+  if (countRequests(events, 'failed') > 0) return undefined;
+  const [total, abandoned] = [countRequests(events), countRequests(events, 'abandoned')];
+  const subject = `of the last ${total} requests to ${label}`;
+  // Clients also leave for reasons of their own, so that counts against a fix only if most of them do.
+  if (areTimeouts && abandoned <= dominantShare * total)
+    return { is: 'pending', message: `clients gave up on ${abandoned} ${subject}` };
+  if (wasRejecting || !isRejecting(events)) return undefined;
+  return { is: 'unknown', message: `only ${countRequests(events, 'served')} ${subject} succeeded` };
+}
+
 function measureLoggedRequests(
   log: Log,
   earlier: readonly Measurement[],
   baseline: LogBaseline,
-  label: string,
+  { object, relation }: WatchedWorkload,
 ): Measurement[] {
   const { from, to, events } = log;
-  const before = from < 0 ? undefined : selectBefore(earlier);
-  const wasBad = before?.some(isBad) === true;
-  const total = countRequests(events);
-  const [served, failed, abandoned] = [
-    countRequests(events, 'served'),
-    countRequests(events, 'failed'),
-    countRequests(events, 'abandoned'),
-  ];
+  const label = formatResource(object);
+  const mustServe = from >= 0 && relation !== 'control';
+  const wasBad = from >= 0 && selectBefore(earlier).some(isBad);
+  const abandoned = countRequests(events, 'abandoned');
   // If far more clients than usual leave early, they have waited too long.
   const areTimeouts =
     abandoned >= (wasBad ? 1 : minFailures) &&
-    abandoned > getToleratedShare(baseline.usualAbandonedShare, minFailedShare) * total;
-  if (before && failed === 0) {
-    // Clients also leave for reasons of their own, so that counts against a fix only if most of them do.
-    if (areTimeouts && abandoned <= dominantShare * total)
-      return [
-        {
-          from,
-          to,
-          is: 'pending',
-          message: `clients gave up on ${abandoned} of the last ${total} requests to ${label}`,
-        },
-      ];
-    // 4xx responses may be usual for a workload that answered without errors before the fix.
-    if (!areTimeouts && served < minServedShare * total && (wasBad || sumTotals(before) === 0))
-      return [
-        { from, to, is: 'pending', message: `only ${served} of the last ${total} requests to ${label} succeeded` },
-      ];
-  }
+    abandoned >
+      getToleratedShare(Math.min(maxUsualShare, baseline.usualAbandonedShare), minFailedShare) * countRequests(events);
+  const doubt = mustServe ? findDoubt(events, areTimeouts, baseline, label) : undefined;
+  if (doubt) return [{ from, to, ...doubt }];
   const counts = splitLog(log).map((part) => ({
     from: part.from,
     to: part.to,
     total: countRequests(part.events),
     failed: countRequests(part.events, 'failed') + (areTimeouts ? countRequests(part.events, 'abandoned') : 0),
   }));
-  const message = `${label} has logged too few requests to show whether they still fail`;
+  const message = `${label} has logged too few requests to show whether they succeed`;
   return measureRequests(earlier, counts, {
     usualShare: baseline.usualFailedShare,
     toleratedShare: getToleratedShare(
       baseline.usualFailedShare,
-      wasBad && baseline.usualFailedShare === 0 ? minRemainingShare : minFailedShare,
+      wasBad && baseline.usualFailedShare === 0 ? minLeftoverShare : minFailedShare,
     ),
-    silence: wasBad ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
+    silence: mustServe ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
   });
 }
 

@@ -16,24 +16,31 @@ interface Norm {
   toleratedShare: number;
   /** What a time without requests means once it is too long to be chance, if it means anything. */
   silence?: (Sample & { minSeconds: number }) | undefined;
+  /** The requests per second before the incident. They set what is expected if there were none just before the fix. */
+  usualRate?: number;
 }
 
 /** A higher share of failures long before an alert is no baseline. It is an outage that began early. */
 export const maxUsualShare = 0.25;
+const maxToleratedRise = 0.1;
 /** A few failures are judged together with the requests of this time before them. */
 const contextSeconds = 60;
 /** Chance leaves out this many expected requests in a row about once in 3,000 times. */
 const missedRequests = 8;
 
-/** Returns the share of failures that is still good: twice the usual one, and at least `floor`. */
-export const getToleratedShare = (usualShare: number, floor: number): number =>
-  Math.max(floor, 2 * Math.min(maxUsualShare, usualShare));
+/** Returns the share of failures that counts as a baseline. */
+export const getUsualShare = ({ failed, total }: Pick<RequestCount, 'failed' | 'total'>): number =>
+  total > 0 && failed / total <= maxUsualShare ? failed / total : 0;
 
-/** Returns for how many seconds chance can keep requests away, given their rate before the fix. */
-export function getMaxSilence(timeline: readonly Measurement[]): number {
+/** Returns the share of failures that is still good: twice the usual one within a limit, and at least `floor`. */
+export const getToleratedShare = (usualShare: number, floor: number): number =>
+  Math.max(floor, usualShare + Math.min(usualShare, maxToleratedRise));
+
+/** Returns for how many seconds chance can keep requests away, given their earlier rate. */
+function getMaxSilence(timeline: readonly Measurement[], usualRate = 0): number {
   const before = selectBefore(timeline).filter(({ total }) => total !== undefined);
   const total = sumTotals(before);
-  return total < minFailures ? Infinity : (missedRequests * sumSeconds(before)) / total;
+  return missedRequests / (total < minFailures ? usualRate : total / sumSeconds(before));
 }
 
 /** Continues a timeline with consecutive counts, and returns their measurements. */
@@ -52,7 +59,7 @@ export function measureRequests(
 function measureCount(timeline: readonly Measurement[], { failed, ...count }: RequestCount, norm: Norm): Measurement {
   const good = { ...count, is: 'good', value: failed / count.total } as const;
   if (good.value <= norm.toleratedShare) return good;
-  const expected = Math.min(maxUsualShare, norm.usualShare) * count.total;
+  const expected = norm.usualShare * count.total;
   const isBeyondChance = failed >= expected + 3 * Math.sqrt(expected) + minFailures;
   const since = Math.max(count.to - contextSeconds, count.from < 0 ? -Infinity : 0);
   const recent = [...selectSince(timeline, since), good];
@@ -63,11 +70,15 @@ function measureCount(timeline: readonly Measurement[], { failed, ...count }: Re
 }
 
 /** A request that hangs is not counted, and neither is one that a stale source has missed. */
-function measureSilence(timeline: readonly Measurement[], { from, to }: Period, { silence }: Norm): Measurement {
+function measureSilence(
+  timeline: readonly Measurement[],
+  { from, to }: Period,
+  { silence, usualRate }: Norm,
+): Measurement {
   const idle = { from, to, is: 'good', total: 0 } as const;
   if (silence === undefined || from < 0) return idle;
   const { minSeconds, ...sample } = silence;
   const after = selectSince(timeline, 0);
   const seconds = sumSeconds([...after.slice(after.findLastIndex(({ total }) => total) + 1), idle]);
-  return seconds > Math.max(minSeconds, getMaxSilence(timeline)) ? { from, to, ...sample } : idle;
+  return seconds > Math.max(minSeconds, getMaxSilence(timeline, usualRate)) ? { from, to, ...sample } : idle;
 }

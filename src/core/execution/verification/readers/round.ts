@@ -9,7 +9,7 @@ import { findView, type WorkloadView } from '../../../evidence/cluster/workloads
 import type { ClusterState } from '../../../evidence/types.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { CheckContext } from '../context.ts';
-import { addMeasurements, isConclusive, round as roundTime } from '../timeline.ts';
+import { addMeasurements, isConclusive, roundTime } from '../timeline.ts';
 
 type Recorded = 'settings' | 'baseline' | 'workloads' | 'indicators' | 'rollout' | 'startedAt' | 'elapsedSeconds';
 

@@ -129,6 +129,7 @@ test.for<[string, Indicator[], string, Options?]>([
   ['another fix is pending', [requests('55|5')], 'better/partial at 60: kept', { otherFix: 'pending' }],
   ['only another fault remains', [pods('X|.'), otherFault('|X')], 'better/other_fault at 60: kept, measured on'],
 
+  ['a caller fails while the only symptom lags', [metric('55|5'), caller('..|5')], doubt('mixed', 40)],
   ['one recovers and another fails', [pods('X|.'), caller('..|5')], doubt('mixed', 40)],
   ['a control fails too', [requests('55|X'), control('..|5')], doubt('disturbed', 40)],
   ['a control is unreadable during a failure', [requests('55|X'), control('..|?')], doubt('unreadable', 40)],

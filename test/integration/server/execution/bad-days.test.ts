@@ -1,0 +1,150 @@
+// @module-tag slow
+// Verifies a fix of `cart` with the default recovery settings, while requests or their sources fail.
+import { expect, test } from 'vitest';
+import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
+import { type Scenario, scenarios } from '../../../../src/adapters/demo/scenarios.ts';
+import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { startTestServer } from '../../../support/server/http.ts';
+import { defaultConfigDir, findPendingApproval } from '../../../support/server/test-server.ts';
+
+/** Seconds count from the approval. `isFixed` is true from when the new pods of `cart` are ready. */
+type Script<T> = (second: number, isFixed: boolean) => T;
+interface Day {
+  scenario?: Scenario;
+  /** The status of the request that a workload logs each second, or 0 for none. */
+  statuses?: Record<string, Script<number>>;
+  /** The share of the requests to `cart` that fail, as the metrics source counts them. */
+  failedShare?: Script<number>;
+  isSourceDown?: Script<boolean>;
+  /** The second of the source's last sample. */
+  staleSince?: number;
+}
+
+const { recovery } = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
+const approvedAt = '2026-03-01T08:02:00.000Z';
+const toSecond = (time: string) => Math.floor(secondsBetween(approvedAt, time));
+const listSeconds = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index + 1);
+const toLine = (second: number, status: number) =>
+  `${addSeconds(approvedAt, second).replace('Z', '000000Z')} ${JSON.stringify({ method: 'GET', path: '/cart', status })}\n`;
+
+/** Approves the first plan, resolves the pod alert once the pods are ready, and runs until a given second. */
+async function runDay(lastSecond: number, day: Day) {
+  const { scenario = scenarios['demo-memory'], statuses = {}, failedShare, isSourceDown, staleSince = Infinity } = day;
+  let fixedAt = Infinity;
+  const getSecond = (): number => toSecond(server.now());
+  const play = <T>(script: Script<T>, second: number) => script(second, second >= fixedAt);
+  const withLogs = (cluster: Cluster): Cluster => ({
+    ...cluster,
+    async logs(query) {
+      const script = statuses[query.pod.split('-')[0] ?? ''];
+      if (script === undefined) return cluster.logs(query);
+      const { sinceSeconds = 600, untilSeconds = 0 } = query.period ?? {};
+      const seconds = listSeconds(getSecond() - sinceSeconds, getSecond() - untilSeconds).slice(-query.lines);
+      return seconds.map((second) => (play(script, second) ? toLine(second, play(script, second)) : '')).join('');
+    },
+  });
+  const createSource = (script: Script<number>): EvidenceClient => ({
+    name: 'shop-metrics',
+    type: 'prometheus',
+    async countRequests({ at, seconds }) {
+      if (isSourceDown && play(isSourceDown, getSecond()))
+        throw new MendgateError('Unavailable', 'timed out', 'Try again.');
+      if (toSecond(at) > staleSince) return [];
+      const failures = listSeconds(toSecond(at) - seconds, toSecond(at)).map((second) => 10 * play(script, second));
+      return [{ workload: 'cart', requests: 10 * seconds, failedRequests: failures.reduce((a, b) => a + b, 0) }];
+    },
+  });
+  const server = await startTestServer({
+    scenario,
+    usersWithEmail: ['bob'],
+    config: (config) => ({ ...config, recovery }),
+    wrapPorts: (ports) => ({
+      ...ports,
+      ...(failedShare && { evidence: { open: async () => [createSource(failedShare)] } }),
+      clusters: { ...ports.clusters, open: async (...args) => withLogs(await ports.clusters.open(...args)) },
+    }),
+  });
+  const alert = server.alertPayload();
+  await server.deliver(alert);
+  const request = await server.until('a plan', () => findPendingApproval(server));
+  server.advance(secondsBetween(server.now(), approvedAt));
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  await server.untilApplied();
+
+  const emails: { second: number; subject: string; text: string }[] = [];
+  for (server.mailbox.length = 0; getSecond() < lastSecond; server.advance(1)) {
+    if (fixedAt === Infinity && (await isCartReady(server.demo.cluster('reader')))) {
+      fixedAt = getSecond();
+      await server.deliver(resolvePayload(alert, server.now()));
+    }
+    await server.drain();
+    emails.push(...server.mailbox.splice(0).map(({ subject, text }) => ({ second: getSecond(), subject, text })));
+  }
+  const verdicts = (await server.log(request.incident))
+    .filter(({ event }) => event === 'verification_completed')
+    .map(({ detail }) => detail.verdict);
+  expect(server.errors).toEqual([]);
+  return { fixedAt, emails, verdicts, status: (await server.incident()).status, writes: server.appliedCount() };
+}
+
+async function isCartReady(cluster: Cluster): Promise<boolean> {
+  const cart = await cluster.get({ kind: 'Deployment', namespace: 'shop', name: 'cart' });
+  const { replicas, updatedReplicas, readyReplicas } = (cart?.status ?? {}) as Record<string, unknown>;
+  return updatedReplicas === replicas && readyReplicas === replicas && Boolean(replicas);
+}
+
+test('a short overload does not bring a faulty release back', async () => {
+  const { workloads, ...rest } = scenarios['demo-revision'];
+  const spec = { strategy: { type: 'Recreate' } };
+  const overload = (second: number) => (second >= 25 && second < 55 ? 504 : 200);
+  const day = await runDay(300, {
+    scenario: { ...rest, workloads: workloads.map((workload) => ({ ...workload, spec })) },
+    statuses: {
+      web: (second, isFixed) => (!isFixed && second > -1020 && second % 3 === 0 ? 502 : overload(second)),
+      search: overload,
+    },
+  });
+  expect(day).toMatchObject({ verdicts: ['recovered'], status: 'recovered', writes: 1 });
+});
+
+test('a source that times out withholds the recovery, and is named', async () => {
+  const day = await runDay(300, { failedShare: () => 0.7, isSourceDown: (second) => second >= 0 && second < 180 });
+  expect(day).toMatchObject({ verdicts: ['inconclusive', 'no_effect'], writes: 1 });
+  expect(day.emails[0]?.text).toMatch(/cannot be read.*shop-metrics/);
+  expect(day.status).toBe('escalated');
+});
+
+test('a fix that breaks every request is reported within about a minute', async () => {
+  const { fixedAt, emails } = await runDay(180, { failedShare: (_, isFixed) => (isFixed ? 1 : 0) });
+  expect(emails[0]?.text).toMatch(/Roll back the change\?.*100 % of the counted requests/);
+  expect(emails[0]?.second).toBeLessThanOrEqual(fixedAt + 65);
+});
+
+test.each([0, 20, 40])('bursts of failures that go on are no recovery, if shifted by %i seconds', async (shift) => {
+  const web = (second: number) => (second > -700 && (second + 700 + shift) % 70 < 20 ? 502 : 200);
+  expect(await runDay(240, { statuses: { web } })).toMatchObject({ verdicts: ['better'], writes: 1 });
+});
+
+test.each<[string, Day, RegExp]>([
+  ['the source went stale before the fix', { failedShare: () => 0, staleSince: -900 }, /no longer reported/],
+  ['the caller now rejects every request', { statuses: { web: (_, isFixed) => (isFixed ? 404 : 200) } }, /only 0 of/],
+  ['the caller falls silent', { statuses: { web: (_, isFixed) => (isFixed ? 0 : 200) } }, /too few requests/],
+  [
+    'an old outage gets worse',
+    { statuses: { web: (second, isFixed) => (isFixed || second % 3 === 0 ? 502 : 200) } },
+    /100 % of/,
+  ],
+  [
+    'usual failures nearly double',
+    { statuses: { web: (second, isFixed) => (Math.abs(second % 5) < (isFixed ? 2 : 1) ? 502 : 200) } },
+    /web failed/,
+  ],
+])('a human is told within three minutes if %s', async (_, day, message) => {
+  const { verdicts, emails, writes } = await runDay(180, day);
+  expect({ verdicts, writes }).toEqual({ verdicts: ['inconclusive'], writes: 1 });
+  expect(emails[0]?.text).toMatch(message);
+});
