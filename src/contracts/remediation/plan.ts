@@ -117,25 +117,22 @@ const VerificationBase = z.strictObject({
 });
 
 /** Requires that the plan's findings are gone, and that their objects and the changed objects are healthy. */
-export const KubernetesVerification = VerificationBase.extend({
+const KubernetesVerification = VerificationBase.extend({
   type: z.literal('kubernetes'),
   /** Other objects that must become healthy, such as the workloads that a finding affects. */
   affected: z.array(Target).optional(),
   /** Set if the plan adds capacity to the consumer of a queue. The symptoms go on until it has caught up. */
   hasBacklog: z.literal(true).optional(),
 });
-export type KubernetesVerification = z.infer<typeof KubernetesVerification>;
 
 /** Requires evidence that the cause on the plan's AWS resource is gone. */
-export const AwsVerification = VerificationBase.extend({ type: z.literal('aws') });
-export type AwsVerification = z.infer<typeof AwsVerification>;
+const AwsVerification = VerificationBase.extend({ type: z.literal('aws') });
 
 /** Requires that service probes pass. */
-export const ProbeVerification = VerificationBase.extend({
+const ProbeVerification = VerificationBase.extend({
   type: z.literal('probe'),
   probes: z.array(Probe).min(1).max(30),
 });
-export type ProbeVerification = z.infer<typeof ProbeVerification>;
 
 /** Requires a runbook's read-only checks to pass. */
 export const RunbookVerification = VerificationBase.extend({

@@ -5,7 +5,7 @@ import type { FieldChange } from '../../contracts/remediation/step.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { type Difference, diffValues } from '../platform/common/diff.ts';
-import { formatPointer, parsePointer } from '../platform/common/json.ts';
+import { formatPointer } from '../platform/common/json.ts';
 import type { ActionContext, ActionRefusal, Write } from './action.ts';
 
 /** Lists the objects of a kind, or none if they could not be read. Do not use it to prove that an object is absent. */
@@ -39,24 +39,6 @@ export function editObject<T extends KubeObject>(
   const draft = structuredClone(object);
   edit(draft);
   return { verb: 'patch', object, changes: diffFields([], object, draft) };
-}
-
-/** Returns the object with the changes applied. It copies only what lies on their paths, and modifies no argument. */
-export function applyChanges(object: KubeObject, changes: readonly FieldChange[]): KubeObject {
-  const copy = { ...object };
-  for (const { path, after } of changes) {
-    const keys = parsePointer(path) ?? [];
-    const field = keys.pop() ?? '';
-    let parent: Record<string, unknown> = copy;
-    for (const key of keys) {
-      const child = Object.hasOwn(parent, key) ? parent[key] : {};
-      parent[key] = Array.isArray(child) ? child.slice() : { ...asRecord(child) };
-      parent = parent[key] as Record<string, unknown>;
-    }
-    if (after === undefined) delete parent[field];
-    else parent[field] = after;
-  }
-  return copy;
 }
 
 /** Computes the smallest field changes between two values. A list whose elements were added or moved is replaced. */

@@ -3,6 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { isRecord, type Json, type PatchOp } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
+import { asRecord } from '../evidence/state/parse.ts';
 import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
 
 /**
@@ -204,3 +205,21 @@ function assertNoOverlap(changes: readonly FieldChange[]): void {
 
 const unsafeKeys = new Set(['__proto__', 'constructor', 'prototype', '-']);
 const unwrap = (current: ReturnType<typeof getValueAt>): unknown => (current.found ? current.value : undefined);
+
+/** Returns the object with the changes applied. It copies only what lies on their paths, and modifies no argument. */
+export function applyChanges(object: KubeObject, changes: readonly FieldChange[]): KubeObject {
+  const copy = { ...object };
+  for (const { path, after } of changes) {
+    const keys = parsePointer(path) ?? [];
+    const field = keys.pop() ?? '';
+    let parent: Record<string, unknown> = copy;
+    for (const key of keys) {
+      const child = Object.hasOwn(parent, key) ? parent[key] : {};
+      parent[key] = Array.isArray(child) ? child.slice() : { ...asRecord(child) };
+      parent = parent[key] as Record<string, unknown>;
+    }
+    if (after === undefined) delete parent[field];
+    else parent[field] = after;
+  }
+  return copy;
+}

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { applyChanges } from './edit.ts';
+import { applyChanges } from './patch.ts';
 
 /** The annotations of a pod template that Mendgate writes to restart the pods. */
 export const restartAnnotations = ['mendgate/config-checksum', 'kubectl.kubernetes.io/restartedAt'];

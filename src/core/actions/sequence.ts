@@ -15,9 +15,9 @@ import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Action, ActionDraft, Write } from './action.ts';
 import { draftAction } from './draft.ts';
-import { applyChanges, diffFields } from './edit.ts';
+import { diffFields } from './edit.ts';
 import { toDraft } from './objects/define.ts';
-import { changesPodTemplate } from './patch.ts';
+import { applyChanges, changesPodTemplate } from './patch.ts';
 import { isOnlyRestart } from './restart.ts';
 
 /** The other parameters are the values that an approver entered for a patch. */

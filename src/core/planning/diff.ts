@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import { mapChildren } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Write } from '../actions/action.ts';
-import { applyChanges } from '../actions/edit.ts';
+import { applyChanges } from '../actions/patch.ts';
 import { formatObjectRef } from '../evidence/finding.ts';
 import { createPseudonymizer } from '../platform/common/evidence-redactor.ts';
 import { parsePointer } from '../platform/common/json.ts';

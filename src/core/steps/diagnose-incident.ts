@@ -18,7 +18,7 @@ import { buildReadingWrites, loadReading, measure, selectQuery } from '../incide
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
 import { findRootCauseOwner, findScanOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
-import { hasStaleEvidence, hasMeasuredFailure } from '../incidents/status.ts';
+import { hasMeasuredFailure, hasStaleEvidence } from '../incidents/status.ts';
 import { buildEnding, combine, fromStep, requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';

@@ -94,7 +94,7 @@ export function buildIncident(world: World): { incident: Incident; proposal: Pro
       ...scope,
       ...subject,
       id: 'incident',
-      status: 'verifying',
+      status: 'running',
       reason: '',
       webhook: 'default',
       openedAt,

@@ -27,7 +27,7 @@ function isActive(fault: Fault, time: number): boolean {
 }
 
 /** Whether the new revision crashes at every start. A rolling update then keeps the old one. */
-export const isStalled = ({ fault, fix }: World): boolean =>
+const isStalled = ({ fault, fix }: World): boolean =>
   fix.effect === 'crashes' ||
   (fix.effect === 'useless' && fault.symptom === 'crashes' && fault.pattern !== 'intermittent');
 
@@ -38,7 +38,7 @@ export function getRetirement(world: World): number {
 }
 
 /** Whether a revision has crashed, and has not started again. */
-export function isCrashed(world: World, revision: Revision, time: number): boolean {
+function isCrashed(world: World, revision: Revision, time: number): boolean {
   const { fault, fix } = world;
   const isFaulty = fault.symptom === 'crashes' && isActive(fault, time);
   if (revision === 'old') return isFaulty;

@@ -16,7 +16,8 @@ import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { asRecord, parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
-import { applyChanges, findTarget, listKnown } from '../edit.ts';
+import { findTarget, listKnown } from '../edit.ts';
+import { applyChanges } from '../patch.ts';
 import {
   findWorkload,
   getRevisions,

@@ -3,7 +3,7 @@ import { listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts'
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
-import { applyChanges } from '../../actions/edit.ts';
+import { applyChanges } from '../../actions/patch.ts';
 import { findAction } from '../../actions/registry.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';

@@ -102,7 +102,7 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
 }
 
 /** Says whether an indicator showed a problem before the fix. Without any request, it showed nothing. */
-export function getStateBefore({ measurements, kind }: Indicator): Trend['before'] {
+function getStateBefore({ measurements, kind }: Indicator): Trend['before'] {
   const before = selectBefore(measurements);
   if (before.some(isBad)) return 'bad';
   return before.some(({ is, total }) => is === 'good' && (kind !== 'requests' || total)) ? 'good' : 'unknown';

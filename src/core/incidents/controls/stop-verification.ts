@@ -13,7 +13,7 @@ import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { queueStart } from '../../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../../platform/store/read.ts';
-import { checkUnchanged, schemas, type Stored, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { checkUnchanged, type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { readKillSwitch } from '../../policy/kill-switch.ts';
 import { buildRemediationUpdate, loadRemediationContext, type RemediationContext } from '../remediation.ts';
 import { buildEntry, type Origin, refuseIfErased, type Transition } from '../transitions.ts';

@@ -14,8 +14,8 @@ import { hasRollback, unwrapGitStep } from '../../../../contracts/remediation/st
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/preview.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
-import { applyChanges, editObject, findTarget } from '../../../actions/edit.ts';
-import { canRollBack, isPatchApplied } from '../../../actions/patch.ts';
+import { editObject, findTarget } from '../../../actions/edit.ts';
+import { applyChanges, canRollBack, isPatchApplied } from '../../../actions/patch.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
