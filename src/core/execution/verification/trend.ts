@@ -54,7 +54,7 @@ export function listTrends(evidence: RecoveryEvidence): Trend[] {
     const pause = indicator.kind === 'availability' ? 0 : Math.max(faultPause, getLongestPause(indicator));
     const endedSeconds = Math.min(windowSeconds, Math.max(minEndedSeconds, settings.gapFactor * pause));
     const before = getStateBefore(indicator);
-    const state = before === 'good' && hadNoPods(indicator, indicators) ? 'unknown' : before;
+    const state = isStray(indicator, selectFault(indicator)) && hadNoPods(indicator, indicators) ? 'unknown' : before;
     return getTrend(indicator, state, { effectAt: rollout.effectAt ?? 0, windowSeconds, endedSeconds });
   });
 }
@@ -87,7 +87,8 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
     sumSeconds(run) >= timing.endedSeconds && (kind !== 'requests' || sumTotals(run) >= minFailures);
 
   if (failure.length > 0) {
-    const change = before === 'good' ? 'worse' : compareWithFault(indicator, failure);
+    const withoutFault = before === 'good' ? 'worse' : 'unchanged';
+    const change = before === 'bad' ? compareWithFault(indicator, failure) : withoutFault;
     const isClear = change !== undefined && !isStray(indicator, failure) && !isFalling(indicator, failure);
     return {
       ...common,

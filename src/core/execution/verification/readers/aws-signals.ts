@@ -154,8 +154,8 @@ function countMinutes(round: Round, view: AwsView, role: SignalRole): RequestCou
     const total = Math.max(activity.get(at) ?? 0, failed);
     const from = toElapsed(round, at);
     const to = Math.min(roundTime(from + periodSeconds), round.elapsedSeconds);
-    // The latest minute may still be arriving if it has far fewer requests than the one before it.
-    const isArriving = at === minutes.at(-1) && total < (activity.get(addSeconds(at, -periodSeconds)) ?? 0) / 2;
+    // The latest minute may still be arriving if it has fewer requests than the one before it.
+    const isArriving = at === minutes.at(-1) && total < (activity.get(addSeconds(at, -periodSeconds)) ?? 0);
     const isComplete = from + periodSeconds + (isArriving ? publishingSeconds : 0) <= round.elapsedSeconds;
     return total !== 0 && from < to && (isComplete || failed >= minFailures) ? { from, to, total, failed } : [];
   });
