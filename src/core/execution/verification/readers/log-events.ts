@@ -62,6 +62,9 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
   });
   const matchLine = createLineMatcher();
   const events: LogEvent[] = [];
+  // If a check is late because the clock has stepped forward, the kubelet counts back to a time before the fix.
+  const isLate = period.from >= 0 && period.to - period.from > round.observedSeconds + sampleSeconds;
+  const earliest = isLate ? (round.rollout.effectAt ?? 0) : -Infinity;
   let readFrom = period.from;
   for (const { result, isCut } of reads) {
     if (result.is === 'unknown') {
@@ -73,6 +76,7 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
     if (isCut && ages?.[0] !== undefined) readFrom = Math.max(readFrom, round.elapsedSeconds - ages[0]);
     for (const entry of parseLogEntries(text, round.now, ages).filter((item) => !isMonitoring(item))) {
       const at = ages && entry.at ? toElapsed(round, entry.at) : undefined;
+      if (at !== undefined && at < earliest) continue;
       events.push({ at, ...classify(entry, classifyEntry(entry, matchLogEntry(entry, matchLine))) });
     }
   }
