@@ -73,7 +73,9 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
   }
   const isUndecided = (trend: Trend) => !failing.includes(trend) && (trend.hasRelapsed || trend.change === 'paused');
   if ((rollout.is === 'complete' && hopeful.some(isUndecided)) || awaitsComparison(failing, affected)) return undefined;
-  const hasHelped = hopeful.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
+  // Until a rollout is complete, a smaller failure may be due to the old pods.
+  const isReduced = ({ change }: Trend) => change === 'reduced' && rollout.is === 'complete';
+  const hasHelped = hopeful.some((trend) => isReduced(trend) || hasEnded(trend, failing));
   if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)
     return { verdict: 'better', reason: 'partial', message: failure.message };
   return { verdict: 'no_effect', ...failure };
@@ -84,7 +86,7 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
   const { rollout, settings, otherFix } = evidence;
   const { deadlineSeconds, alertResolveSeconds = defaultAlertResolveSeconds } = settings;
   const window = getWindow(evidence);
-  const notGood = open.filter(({ after }) => after.length > 0 && after.at(-1)?.is !== 'good');
+  const notGood = open.filter(showsProblem);
   const waitUpTo = (seconds: number, reason: Assessment['reason'], trends: Trend[]): Assessment =>
     rollout.waitedSeconds >= seconds
       ? inconclusive(reason, describeProblems(trends))
@@ -110,6 +112,10 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
   if (filling.length === 0 || isLate) return waitUpTo(deadline, 'window', open);
   return { verdict: 'pending', reason: 'window', message: describeWindow(filling, evidence) };
 }
+
+/** A moment without requests between two failures must not read as a check that passes. */
+const showsProblem = ({ after, change }: Trend): boolean =>
+  change === 'worse' || change === 'unchanged' || change === 'reduced' || (after.at(-1)?.is ?? 'good') !== 'good';
 
 const inconclusive = (reason: Assessment['reason'], problems: string): Assessment => ({
   verdict: 'inconclusive',

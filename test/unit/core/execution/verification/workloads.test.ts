@@ -186,7 +186,7 @@ describe('not recovered', () => {
 
 test.each<[RevalidationResult, string, string]>([
   [stillFailing, 'bad', 'the original problem is still present'],
-  [{ is: 'changed', message: 'x has another cause' }, 'bad', 'x has another cause'],
+  [{ is: 'changed', message: 'x has another cause' }, 'pending', 'x has another cause'],
   [{ is: 'gone', state: 'absent', message: 'x is missing' }, 'pending', 'x is missing'],
   [{ is: 'gone', state: 'idle', message: 'x is scaled to zero' }, 'pending', 'x is scaled to zero'],
   [{ is: 'changed', message: 'x is not ready', signal: 'gone' }, 'pending', 'x is not ready'],
