@@ -148,7 +148,10 @@ function groupTrends(evidence: RecoveryEvidence): Groups {
   const trends = all.filter((trend) => trend.isGood || !isOutranked(trend));
   const select = (...relations: Trend['indicator']['relation'][]) =>
     trends.filter(({ indicator }) => relations.includes(indicator.relation));
-  const recently = evidence.elapsedSeconds - patience.lingering;
+  // A failure that came with a disturbance stays explained by it, however long ago both have ended.
+  const failures = select('affected').filter((trend) => hasStayedBad(trend, evidence));
+  const times = failures.flatMap(({ after }) => after.findLast(isBad)?.to ?? []);
+  const recently = (times.length > 0 ? Math.max(...times) : evidence.elapsedSeconds) - patience.lingering;
   return {
     affected: select('affected'),
     open: select('affected', 'neighbor').filter(({ isGood }) => !isGood),
@@ -191,7 +194,10 @@ function mayHaveImproved({ indicator, change, hasRelapsed }: Trend, { rollout }:
 
 /** A workload that still fails has not got better because its pods became ready, or because one error has stopped. */
 function hasEnded({ indicator: { resource }, change }: Trend, failing: readonly Trend[]): boolean {
-  const names = failing.flatMap(({ indicator }) => (indicator.resource ? formatResource(indicator.resource) : []));
+  // An alert's query is only assumed to be about the plan's target. Requests show where the failure is.
+  const hasRequests = failing.some(({ indicator }) => indicator.kind === 'requests');
+  const located = failing.filter(({ indicator }) => !hasRequests || indicator.kind !== 'metric');
+  const names = located.flatMap(({ indicator }) => (indicator.resource ? formatResource(indicator.resource) : []));
   return change === 'ended' && !(resource && names.includes(formatResource(resource)));
 }
 

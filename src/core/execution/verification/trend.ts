@@ -13,7 +13,7 @@ import {
   sumSeconds,
   sumTotals,
 } from './timeline.ts';
-import { getLongestPause, getMeasuredPause, getWindow, isStray, minFailures } from './window.ts';
+import { getLongestPause, getMeasuredPause, getWindow, isStray, listTimingIndicators, minFailures } from './window.ts';
 
 /** How an indicator has developed since the fix took effect. */
 export interface Trend {
@@ -48,7 +48,7 @@ const fall = { part: 0.9, seconds: 60 };
 export function listTrends(evidence: RecoveryEvidence): Trend[] {
   const { indicators, rollout, settings } = evidence;
   const windowSeconds = getWindow(evidence);
-  const faultPause = Math.max(0, ...indicators.filter(({ relation }) => relation === 'affected').map(getMeasuredPause));
+  const faultPause = Math.max(0, ...listTimingIndicators(indicators).map(getMeasuredPause));
   return indicators.map((indicator) => {
     // Ready pods are an improvement at once. The window and the rollout show whether they last.
     const pause = indicator.kind === 'availability' ? 0 : Math.max(faultPause, getLongestPause(indicator));

@@ -1,7 +1,7 @@
 // The one window for which every indicator must be good.
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { listRuns, selectBefore, sumFailures } from './timeline.ts';
+import { isBad, listRuns, selectBefore, sumFailures } from './timeline.ts';
 
 /** Without this cap, a failure that recurs every few weeks would hold its locks for months. */
 export const maxExtendedWindowSeconds = 3600;
@@ -16,8 +16,17 @@ export const getStabilityWindow = (settings: RecoverySettings, pauseSeconds: num
 
 /** Returns the window of a verification, in seconds. */
 export function getWindow({ indicators, settings }: RecoveryEvidence): number {
-  const pauses = indicators.filter(({ relation }) => relation === 'affected').map(getLongestPause);
+  const pauses = listTimingIndicators(indicators).map(getLongestPause);
   return getStabilityWindow(settings, Math.max(0, ...pauses));
+}
+
+/** Lists the indicators that show the fault's pauses. Where requests failed, an error of unknown age says less. */
+export function listTimingIndicators(indicators: readonly Indicator[]): Indicator[] {
+  const affected = indicators.filter(({ relation }) => relation === 'affected');
+  const haveRequestsFailed = affected.some(
+    (item) => item.kind === 'requests' && !isStray(item, selectBefore(item.measurements).filter(isBad)),
+  );
+  return affected.filter(({ evidence }) => evidence !== 'weak' || !haveRequestsFailed);
 }
 
 /** Returns the longest time between two failures before the fix, in seconds. */
