@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
-import { applyChanges as applyFieldChanges } from '../../../src/core/actions/edit.ts';
+import { applyChanges as applyFieldChanges } from '../../../src/core/actions/patch.ts';
 import { getApplication } from './applications/registry.ts';
 import { type Case, isChange } from './case.ts';
 import { applyChanges, type Change } from './change.ts';

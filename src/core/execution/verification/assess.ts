@@ -71,7 +71,9 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
     if (lagging) return inconclusive('mixed', `${problems}, and ${lagging.indicator.name} cannot show the fix yet`);
     return { verdict: 'worse', ...failure };
   }
-  const isUndecided = (trend: Trend) => !failing.includes(trend) && (trend.hasRelapsed || trend.change === 'paused');
+  const isUndecided = (trend: Trend) =>
+    !failing.includes(trend) &&
+    (trend.change === 'paused' || (trend.hasRelapsed && trend.indicator.evidence === 'direct'));
   if ((rollout.is === 'complete' && hopeful.some(isUndecided)) || awaitsComparison(failing, affected)) return undefined;
   // Until a rollout is complete, a smaller failure may be due to the old pods.
   const isReduced = ({ change }: Trend) => change === 'reduced' && rollout.is === 'complete';
