@@ -58,7 +58,9 @@ export function testAgainstModel(getFixture: () => StoreFixture): void {
             const rev = command.when === 'absent' ? 1 : command.when + 1;
             // Use unique order values, because the order of ties is unspecified.
             const indexFields = command.listed ? { list: run, order: `${rev}${command.pk}${command.sk}` } : {};
-            const put: Item = { ...key, type: 'thing', v: 1, rev, body: command.body, ...indexFields };
+            // JSON has no negative zero, which the generator can draw.
+            const body = JSON.parse(JSON.stringify(command.body));
+            const put: Item = { ...key, type: 'thing', v: 1, rev, body, ...indexFields };
             return { put, when: command.when };
           });
           expect(await store.write(transaction)).toEqual(await model.write(transaction));

@@ -129,7 +129,7 @@ function checkReverted(target: Target, { proposal: { plan }, clusterState }: Sub
   if (!includesRevert(plan.action) || !restarted.every((object) => isSameObject(object, target))) return [];
   const found = findObject(clusterState, target);
   const [problem] = (found.is === 'found' && analyzeCandidate(clusterState, found.object, []).view?.problems) || [];
-  return problem === undefined ? [] : [{ is: 'changed', message: problem.message }];
+  return problem === undefined ? [] : [{ is: 'changed', signal: 'present', message: problem.message }];
 }
 
 /** An LLM's fix has missed the cause if the pods of a workload that it is for still fail. */
