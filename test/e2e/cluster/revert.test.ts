@@ -215,9 +215,9 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
       const verify = async () => {
         const { indicators } = await check({ at: now(), cluster: client });
         const states = indicators
-          .filter(({ reader }) => reader === 'kubernetes')
+          .filter(({ kind, relation }) => kind === 'availability' && relation !== 'control')
           .map(({ measurements }) => measurements.at(-1)?.is);
-        if (states.includes('unknown')) return 'unknown';
+        if (states.length === 0 || states.includes('unknown')) return 'unknown';
         return states.every((is) => is === 'good') ? 'passed' : 'waiting';
       };
       await expect.poll(verify, { timeout: 60_000, interval: 500 }).toBe(expected);
