@@ -54,7 +54,7 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
   );
   if (queries.length === 0) return { is: 'no_pods', reason: 'no pod is ready' };
 
-  // The kubelet counts back from the moment of the request, which on a slow day is well after the round began.
+  // The kubelet counts back from the moment of the request, which on a slow day is long after the round began.
   const present = round.elapsedSeconds + Math.max(0, secondsBetween(round.now, round.ports.clock.now()));
   const reads = await round.cluster.readLogs(queries, {
     sinceSeconds: Math.ceil(present - period.from),

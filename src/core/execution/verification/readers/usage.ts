@@ -1,4 +1,4 @@
-// Measures whether a failure that takes a while to appear, such as a leak, is on its way back.
+// Measures whether a failure that takes a while to appear, such as a leak, is returning.
 import * as z from 'zod';
 import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
 import { formatResource, Resource } from '../../../../contracts/common/resource.ts';
