@@ -16,7 +16,7 @@ export interface MeasurementRow {
   /** It can quote a log, so it is untrusted. */
   name: string;
   /** Set if the fix is not expected to change the indicator. */
-  mark: 'control' | 'other fault' | undefined;
+  mark: 'control' | 'neighbor' | 'other fault' | undefined;
   before: MeasurementCell;
   after: MeasurementCell;
 }
@@ -26,7 +26,7 @@ export const maxSummaryRows = 6;
 
 type Timeline = readonly Measurement[];
 
-const marks = { affected: undefined, control: 'control', neighbor: 'control', other_fault: 'other fault' } as const;
+const marks = { affected: undefined, control: 'control', neighbor: 'neighbor', other_fault: 'other fault' } as const;
 const unmeasured: MeasurementCell = { is: 'unmeasured', text: 'not measured' };
 /** The words for each kind of indicator. What users notice is listed first. */
 const words: Record<Indicator['kind'], Record<'good' | 'bad', string>> = {

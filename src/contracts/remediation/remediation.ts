@@ -127,6 +127,8 @@ export const Confirmation = z.strictObject({
   /** Identifies the question. A proposal asks each topic at most once. */
   topic: z.string(),
   message: z.string(),
+  /** Replaces a message that can quote a log, because the members of a chat channel need not be users. */
+  chatMessage: z.string().optional(),
   /** At a checkpoint, the command that runs next, with all values filled in. */
   command: z.string().optional(),
   approved: ConfirmationChoice,

@@ -73,6 +73,8 @@ export const Rollout = z.strictObject({
   waitedSeconds: z.number(),
   /** How long the target may need between two signs of progress, if it says so. */
   deadlineSeconds: z.number().optional(),
+  /** The time of the last check before new pods or tasks first had an error. */
+  errorAt: z.number().optional(),
   /** For how long after the last progress new pods went on crashing. */
   crashedSeconds: z.number().optional(),
   /** The sum of the workloads' generations, which rises when one is scaled or changed. */

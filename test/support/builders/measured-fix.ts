@@ -36,6 +36,7 @@ export interface Moment {
 /** The circumstances of a fix. */
 export interface FixOptions {
   settings?: RecoverySettings;
+  diagnosis?: Partial<Incident['diagnosis']>;
   /** The incident's alert. With `query`, it comes from a monitoring system and keeps firing. */
   alert?: Partial<Alert> & { query?: AlertQueryResult };
 }
@@ -46,7 +47,7 @@ export const recoverySettings: RecoverySettings = {
   checkIntervalSeconds: 5,
   deadlineSeconds: 600,
 };
-const incident = { tenant: 'default', id: 'i1' } as Incident;
+const incident = { tenant: 'default', id: 'i1' };
 
 /** Builds what verification needs of a plan that changes a pod template. */
 export function buildTemplatePlan(target: Target, fields: Partial<Plan> = {}): Plan {
@@ -68,7 +69,9 @@ export const buildFindingPlan = ({ analyzer, version, object, cause, facts }: An
   buildTemplatePlan(object, { preconditions: [{ analyzer, version, object, cause: cause.id, facts }] });
 
 /** Measures the moment before a fix. Each `check` then measures a later moment, and counts as being on time. */
-export async function measureFix(plan: Plan, before: Moment, { settings = recoverySettings, alert }: FixOptions = {}) {
+export async function measureFix(plan: Plan, before: Moment, options: FixOptions = {}) {
+  const { settings = recoverySettings, alert, diagnosis } = options;
+  const diagnosed = { ...incident, diagnosis } as Incident;
   const store = createModelStore();
   if (alert) await storeAlert(store, alert, before.at);
   const ids = { id: 'p1', tenant: incident.tenant, incident: incident.id };
@@ -89,19 +92,19 @@ export async function measureFix(plan: Plan, before: Moment, { settings = recove
   // As in the workflow, the baseline shares its reads with the last check of the preconditions.
   const start = toContext(before);
   if (before.cluster) for (const precondition of plan.preconditions) await checkPrecondition(precondition, start);
-  let verification = await startVerification(start, incident, settings);
+  let verification = await startVerification(start, diagnosed, settings);
   return {
     started: verification,
     async check(moment: Moment): Promise<Verification> {
       const previous = { ...verification, nextCheckAt: moment.at };
-      verification = await checkRecovery(toContext(moment), incident, previous, settings);
+      verification = await checkRecovery(toContext(moment), diagnosed, previous, settings);
       return verification;
     },
     /** Measures as the watch after a recovery does, and says whether the fault is back. */
     async watch(moment: Moment): Promise<boolean> {
       verification = await measureAfterRecovery(
         toContext(moment),
-        incident,
+        diagnosed,
         { ...verification, nextCheckAt: moment.at },
         0,
       );

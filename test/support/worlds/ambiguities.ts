@@ -11,9 +11,13 @@ export interface Ambiguity {
   applies(world: World): boolean;
 }
 
+type Sources = Pick<World, 'traffic' | 'hasAccessLogs' | 'metrics'>;
+
 /** Whether a configured source counts requests, and there have been some to count. */
-const countsRequests = ({ traffic, hasAccessLogs, metrics }: World): boolean =>
+const countsRequests = ({ traffic, hasAccessLogs, metrics }: Sources): boolean =>
   traffic !== 'none' && (hasAccessLogs || metrics !== undefined);
+
+const countsRequestsAfterFix = (world: Sources): boolean => countsRequests(world) && world.traffic !== 'stops';
 
 const hasRequestAlert = ({ alert, traffic }: World): boolean => alert?.watches === 'requests' && traffic !== 'stops';
 
@@ -45,7 +49,7 @@ export const ambiguities: readonly Ambiguity[] = [
   {
     reason: 'No requests are counted after the fix, so partial, useless and harmful fixes with ready pods look alike.',
     waives: ['harm-missed', 'effect-misjudged'],
-    applies: (world) => (!countsRequests(world) || world.traffic === 'stops') && !keepsCrashing(world),
+    applies: (world) => !countsRequestsAfterFix(world) && !keepsCrashing(world),
   },
   {
     reason: 'The traffic stops with the fix, so a service that works looks like one that hangs.',
@@ -81,9 +85,14 @@ export const ambiguities: readonly Ambiguity[] = [
       (fix.effect === 'partial' || fix.effect === 'useless'),
   },
   {
-    reason: 'Pods crashed now and then before a restore, so the first crashes of its pods look like the same fault.',
+    reason:
+      'Pods crashed now and then before a restore, and no more requests are seen to fail, so its crashes look like the same fault.',
     waives: ['harm-missed'],
-    applies: ({ fault, fix }) => fault.symptom === 'crashes' && fix.effect === 'crashes' && fix.isRestore,
+    applies: ({ fault, fix, ...world }) =>
+      fault.symptom === 'crashes' &&
+      fix.effect === 'crashes' &&
+      fix.isRestore &&
+      (fix.strategy === 'RollingUpdate' || !countsRequestsAfterFix(world)),
   },
   {
     reason: 'A burst lasts for over a minute where nothing links a bystander to the service, so it looks like harm.',

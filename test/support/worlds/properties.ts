@@ -14,6 +14,7 @@ import {
   keepsCrashing,
   listFailures,
   listPauses,
+  listRequests,
 } from './truth.ts';
 import { never, type World } from './world.ts';
 
@@ -80,10 +81,13 @@ function getLimit(world: World, time: number, seconds: number): number {
 }
 
 function getRecoveryLimit(world: World): number {
-  // Among few requests, one of the usual failures looks like the fault, so the window may start again.
-  const windows = world.traffic === 'little' && world.usualShare > 0 ? 2 : 1;
-  const limit = getLimit(world, getRecoveryTime(world), windows * getWindow(world));
-  return world.alert ? Math.max(limit, getLimit(world, getResolveTime(world), 0)) : limit;
+  const proven = getLimit(world, getRecoveryTime(world), getWindow(world));
+  const limit = world.alert ? Math.max(proven, getLimit(world, getResolveTime(world), 0)) : proven;
+  if (world.traffic !== 'little') return limit;
+  // Among few requests, one of the usual failures looks like the fault, so the window may start again once.
+  const requests = listRequests({ ...world, burst: undefined }, 'search', { from: 0, to: limit });
+  const usual = requests.findLast(({ hasFailed }) => hasFailed);
+  return usual ? Math.max(limit, getLimit(world, usual.at + getResolution(world), getWindow(world))) : limit;
 }
 
 function getHarmLimit(world: World): number {
@@ -191,16 +195,20 @@ function* checkStability(original: Run, twin: Run): Generator<Violation> {
 /**
  * Checks the safety, liveness and stability of a responder in a world.
  *
- * @returns The violations that no ambiguity waives, and the runs: that of the world, and that of a twin for stability.
+ * @returns The violations, those that an ambiguity waives, and the runs of the world and of its twin for stability.
  */
 export async function checkWorld(
   world: World,
   responder: Responder,
-): Promise<{ violations: Violation[]; runs: Run[] }> {
+): Promise<{ violations: Violation[]; waived: Violation[]; runs: Run[] }> {
   const original = await run(world, responder);
   const twinWorld = shiftPhase(world) ?? restoreReads(original);
   const twin = twinWorld && (await run(twinWorld, responder));
   const found = [...checkSafety(original), ...checkLiveness(original), ...(twin ? checkStability(original, twin) : [])];
-  const waived = ambiguities.filter(({ applies }) => applies(world)).flatMap(({ waives }) => waives);
-  return { violations: found.filter(({ rule }) => !waived.includes(rule)), runs: twin ? [original, twin] : [original] };
+  const waivers = ambiguities.filter(({ applies }) => applies(world)).flatMap(({ waives }) => waives);
+  return {
+    violations: found.filter(({ rule }) => !waivers.includes(rule)),
+    waived: found.filter(({ rule }) => waivers.includes(rule)),
+    runs: twin ? [original, twin] : [original],
+  };
 }

@@ -35,24 +35,41 @@ async function showWorld(seed: number, index: number): Promise<Violation[]> {
   return violations;
 }
 
+interface CheckedWorld {
+  world: World;
+  waived: Violation[];
+}
+
+/** Prints how many worlds each class has, and how often they break the rules that it waives. */
+function printAmbiguities(worlds: readonly CheckedWorld[]): void {
+  console.log('\nWorlds in which some rules are waived, and how many of them break each of those rules:');
+  for (const { applies, reason, waives } of ambiguities) {
+    const members = worlds.filter(({ world }) => applies(world));
+    const broken = members.flatMap(({ waived }) => waived.map(({ rule }) => rule));
+    const counts = waives.map((rule) => `${rule}: ${broken.filter((item) => item === rule).length}`);
+    printCount(members.length, `${reason} (${counts.join(', ')})`);
+  }
+  printCount(worlds.filter(({ world }) => ambiguities.some(({ applies }) => applies(world))).length, 'Any of these.');
+  printCount(worlds.filter(({ waived }) => waived.length > 0).length, 'Worlds that break a waived rule.');
+}
+
 async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
   const interruption = new AbortController();
   process.once('SIGINT', () => interruption.abort());
-  const worlds: World[] = [];
+  const worlds: CheckedWorld[] = [];
   const found: (Violation & { index: number })[] = [];
   for (let index = 0; index < count && !interruption.signal.aborted; index++) {
     // A world does no I/O, so without this no signal would be handled.
     await setImmediate();
     const world = generateWorld(seed, index);
-    worlds.push(world);
-    for (const violation of (await checkWorld(world, mendgate)).violations) {
+    const { violations, waived } = await checkWorld(world, mendgate);
+    worlds.push({ world, waived });
+    for (const violation of violations) {
       console.log(`World ${index} (${world.platform}), ${violation.rule}: ${violation.detail}`);
       found.push({ ...violation, index });
     }
   }
-  console.log('\nWorlds in which some rules are waived:');
-  for (const { applies, reason } of ambiguities) printCount(worlds.filter(applies).length, reason);
-  printCount(worlds.filter((world) => ambiguities.some(({ applies }) => applies(world))).length, 'Any of these.');
+  printAmbiguities(worlds);
   console.log('\nViolations:');
   for (const [rule, property] of Object.entries(rules))
     printCount(found.filter((violation) => violation.rule === rule).length, `${property}: ${rule}`);

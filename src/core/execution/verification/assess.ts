@@ -71,13 +71,10 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
     if (lagging) return inconclusive('mixed', `${problems}, and ${lagging.indicator.name} cannot show the fix yet`);
     return { verdict: 'worse', ...failure };
   }
-  const isUndecided = (trend: Trend) =>
-    !failing.includes(trend) &&
-    (trend.change === 'paused' || (trend.hasRelapsed && trend.indicator.evidence === 'direct'));
-  if ((rollout.is === 'complete' && hopeful.some(isUndecided)) || awaitsComparison(failing, affected)) return undefined;
-  // Until a rollout is complete, a smaller failure may be due to the old pods.
-  const isReduced = ({ change }: Trend) => change === 'reduced' && rollout.is === 'complete';
-  const hasHelped = hopeful.some((trend) => isReduced(trend) || hasEnded(trend, failing));
+  if (affected.some((trend) => !failing.includes(trend) && isUnsettled(trend, evidence))) return undefined;
+  // Until a rollout is complete, a smaller failure may be due to the old pods, and a pause to a restart.
+  const lasting = rollout.is === 'complete' ? hopeful : hopeful.filter(({ isGood }) => isGood);
+  const hasHelped = lasting.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
   if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)
     return { verdict: 'better', reason: 'partial', message: failure.message };
   return { verdict: 'no_effect', ...failure };
@@ -117,7 +114,7 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
 
 /** A moment without requests between two failures must not read as a check that passes. */
 const showsProblem = ({ after, change }: Trend): boolean =>
-  change === 'worse' || change === 'unchanged' || change === 'reduced' || (after.at(-1)?.is ?? 'good') !== 'good';
+  (change !== undefined && change !== 'ended' && change !== 'paused') || (after.at(-1)?.is ?? 'good') !== 'good';
 
 const inconclusive = (reason: Assessment['reason'], problems: string): Assessment => ({
   verdict: 'inconclusive',
@@ -182,9 +179,7 @@ function hasStayedBad(trend: Trend, { rollout, hasBacklog }: RecoveryEvidence): 
   if (change === 'worse') return badSeconds >= patience.worse;
   if (rollout.is === 'running' || hasBacklog) return false;
   if (change === 'reduced' || hasRelapsed) return badSeconds >= patience.lingering;
-  const isNewOutage =
-    trend.before === 'unknown' && indicator.kind === 'requests' && (after.at(-1)?.value ?? 0) >= outageShare;
-  return badSeconds >= (isNewOutage ? patience.worse : patience.unchanged);
+  return badSeconds >= patience.unchanged;
 }
 
 /** Whether anything speaks for the fix. Pods that are healthy only until they crash do not. */
@@ -192,6 +187,16 @@ function mayHaveImproved({ indicator, change, hasRelapsed }: Trend, { rollout }:
   if (indicator.evidence === 'weak') return false;
   if (change === 'ended') return true;
   return rollout.is !== 'failed' && (change === 'paused' || change === 'reduced' || hasRelapsed);
+}
+
+/** Whether an indicator that is not failing has yet to show if the fix has changed it. */
+function isUnsettled(trend: Trend, { rollout, elapsedSeconds }: RecoveryEvidence): boolean {
+  const { indicator, change, hasRelapsed, after } = trend;
+  const { evidence, stepSeconds = 0 } = indicator;
+  const isDue = after.length === 0 && elapsedSeconds < (rollout.effectAt ?? 0) + stepSeconds;
+  const mayBeWorse = evidence === 'direct' && (isDue || change === 'undecided' || change === 'worse');
+  const mayHaveEnded = (evidence !== 'weak' && change === 'paused') || (evidence === 'direct' && hasRelapsed);
+  return mayBeWorse || (mayHaveEnded && rollout.is === 'complete');
 }
 
 /** A workload that still fails has not got better because its pods became ready, or because one error has stopped. */
@@ -217,13 +222,6 @@ const provesRecovery = ({ indicator, before, after }: Trend): boolean =>
 const isComparable = (failing: readonly Trend[], affected: readonly Trend[]): boolean =>
   failing.every(({ before }) => before !== 'unknown') &&
   !affected.some(({ before, after }) => before === 'bad' && after.some(({ is }) => is === 'unknown'));
-
-/** An indicator without a baseline cannot show that nothing has changed while one with a baseline may still tell. */
-const awaitsComparison = (failing: readonly Trend[], affected: readonly Trend[]): boolean =>
-  failing.every(({ before }) => before === 'unknown') &&
-  affected.some(
-    ({ before, change, indicator }) => before === 'bad' && change === 'unchanged' && indicator.kind === 'requests',
-  );
 
 /** If only new failures are known, finds a symptom whose source has had no time to show that the fix has ended it. */
 function findLaggingSymptom(failing: readonly Trend[], affected: readonly Trend[], evidence: RecoveryEvidence) {

@@ -57,14 +57,17 @@ const keep = (message: string, why: string): Conclusion => ({
   update: { outcome: 'kept', reason: `${message} The fix stays, because ${why}.` },
 });
 
-function rollBack({ steps }: Plan, { message, isRollbackSafe }: Verification): Conclusion {
+function rollBack({ steps }: Plan, { verdict, message, isRollbackSafe }: Verification): Conclusion {
   const isDoubtful = !isRollbackSafe && steps.some(hasRollback);
   if (!isDoubtful && !steps.some((step) => step.confirmRollback))
     return { next: 'roll_back', update: { reason: message } };
   const keepChange = { label: 'Keep the change', next: 'close' } as const;
+  const warning = isDoubtful ? ' The state before the change may have been worse.' : '';
+  const summary = verdict === 'worse' ? 'More fails than before it.' : 'It has not ended the failures.';
   const confirmation: Confirmation = {
     topic: 'rollback offer',
-    message: `Roll back the change? ${message}${isDoubtful ? ' The state before the change may have been worse.' : ''}`,
+    message: `Roll back the change? ${message}${warning}`,
+    chatMessage: `Roll back the change? ${summary}${warning}`,
     approved: { label: 'Roll back', next: 'roll_back' },
     rejected: keepChange,
     expired: keepChange,

@@ -1,17 +1,34 @@
 // Compares the failure after a fix with the one before it, so that neither chance nor its phase looks like a change.
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
-import { getMeanValue, isBad, listRuns, selectBefore, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
+import {
+  getMeanValue,
+  isBad,
+  selectBefore,
+  selectLastRun,
+  selectSince,
+  sumFailures,
+  sumSeconds,
+  sumTotals,
+} from './timeline.ts';
+import { getMeasuredPause } from './window.ts';
 
 type Timeline = readonly Measurement[];
+
+/** How a failure compares with the fault before the fix. It is `undecided` while more than one answer is possible. */
+export type Comparison = 'worse' | 'unchanged' | 'reduced' | 'undecided';
 
 /** A fault would spare requests that should have had this many failures less than once in a hundred times. */
 const minExpectedFailures = 5;
 /** A share that rests on fewer failed requests than this is mostly chance. */
 const minSample = 8;
-/** A failure is worse if its share has risen by this much, and reduced if it has less than this part of its size. */
-const margins = { worse: 0.15, reduced: 0.7 };
-/** Requests that failed only in bursts of up to this length have got worse once they fail this many times as long. */
-const bursts = { maxSeconds: 60, factor: 2 };
+/** A failure is worse if its share has risen by this much. */
+const worseMargin = 0.15;
+/** These parts of the earlier size overlap, so that a failure between them does not stay undecided. */
+const parts = { maxReduced: 0.7, minUnchanged: 0.55 };
+/** A share that the fault has kept up for this long may go on without any pause. */
+const sustainedSeconds = 120;
+/** No two bursts are alike, so one is worse only if it is this many times as large as the earlier ones. */
+const burstFactor = 1.5;
 
 /** Selects the measurements from the first failure to the last. */
 export const selectFailure = (timeline: Timeline): Measurement[] =>
@@ -27,59 +44,69 @@ export const isLuck = (good: Timeline, share: number): boolean =>
 /**
  * Says how a failure compares with the fault before the fix. Only shares can get worse: a rate or a metric also rises
  * with traffic, and while its window fills.
- *
- * @returns Undefined if it is too early to tell.
  */
-export function compareWithFault(
-  indicator: Indicator,
-  failure: Timeline,
-): 'reduced' | 'unchanged' | 'worse' | undefined {
-  const { kind } = indicator;
+export function compareWithFault(indicator: Indicator, failure: Timeline): Comparison {
+  const { kind, measurements } = indicator;
   const fault = selectFault(indicator);
   if (kind === 'requests' && sumTotals(fault) > 0 && sumTotals(failure) > 0)
-    return compareRequests(indicator, fault, failure);
+    return compareRequests(describeFault(indicator), selectSince(measurements, failure[0]?.from ?? 0));
   const before = getSize(fault.filter(isBad));
   // Pods are counted exactly, so only their present number matters.
   const after = getSize(kind === 'availability' ? failure.slice(-1) : failure.filter(isBad));
   if (before === undefined || after === undefined) return 'unchanged';
   const isShare = kind === 'requests' || kind === 'availability';
-  if (isShare && after.mean >= before.peak + margins.worse) return 'worse';
-  return after.peak < margins.reduced * before.mean ? 'reduced' : 'unchanged';
+  if (isShare && after.mean >= before.peak + worseMargin) return 'worse';
+  return after.peak < parts.maxReduced * before.mean ? 'reduced' : 'unchanged';
 }
 
-function compareRequests({ stepSeconds = 0 }: Indicator, fault: Timeline, failure: Timeline) {
-  const [earlier, later] = [listBursts(fault), listBursts(failure)];
-  const { mean = 0, peak = 0 } = getSize(earlier.flat()) ?? {};
-  const share = getMeanValue(later.flat()) ?? 0;
-  // A burst that is shorter than a step has half the share if it falls into two, so such bursts are compared as a whole.
-  const areBrief = earlier.length > 1 && [...earlier, ...later].every((burst) => sumSeconds(burst) <= 2 * stepSeconds);
-  const remaining = areBrief ? getLargestBurst(later) / getLargestBurst(earlier) : share / mean;
-  if (remaining < margins.reduced) return 'reduced';
-  if (Math.round(sumFailures(failure)) < minSample) return undefined;
+/** How requests failed before the fix. Shares are from 0 to 1. */
+interface RequestFault {
+  /** The share of failures over whole cycles of a burst and a pause. */
+  meanShare: number;
+  /** The highest share that lasted for {@link sustainedSeconds}. */
+  sustainedShare: number;
+  pauseSeconds: number;
+}
+
+/**
+ * Asks whether the earlier fault could have caused these measurements. Depending on its phase, a period has up to one
+ * pause more or less than average, so the range of possible shares narrows as the period grows.
+ */
+function compareRequests({ meanShare, sustainedShare, pauseSeconds }: RequestFault, period: Timeline): Comparison {
+  const share = getMeanValue(period) ?? 0;
+  const spread = (meanShare * pauseSeconds) / sumSeconds(period.filter(({ total }) => total !== undefined));
+  if (share < parts.maxReduced * (meanShare - spread)) return 'reduced';
+  if (Math.round(sumFailures(period)) < minSample) return 'undecided';
+  if (share < sustainedShare + worseMargin)
+    return share >= parts.minUnchanged * (meanShare + spread) ? 'unchanged' : 'undecided';
   // This is at least two standard deviations of a share among so many requests.
-  const chance = 1 / Math.sqrt(sumTotals(later.flat()));
-  if (share >= Math.max(peak + margins.worse, mean + chance)) return 'worse';
-  const longest = Math.max(...earlier.map(sumSeconds));
-  const awaitsPause = earlier.length > 1 && later.length === 1 && longest <= bursts.maxSeconds + stepSeconds;
-  if (!awaitsPause) return 'unchanged';
-  return sumSeconds(failure) - stepSeconds > bursts.factor * longest ? 'worse' : undefined;
+  const chance = 1 / Math.sqrt(sumTotals(period));
+  return share >= meanShare + Math.max(burstFactor * spread + worseMargin, chance) ? 'worse' : 'undecided';
 }
 
-/** Returns the seconds of a full outage that the largest burst amounts to. */
-const getLargestBurst = (found: readonly Timeline[]): number =>
-  Math.max(...found.map((burst) => sumSeconds(burst) * (getMeanValue(burst) ?? 0)));
+function describeFault(indicator: Indicator): RequestFault {
+  const { measurements, stepSeconds = 0 } = indicator;
+  const before = selectBefore(measurements);
+  const fault = before.slice(before.findIndex(isBad));
+  const { mean = 0, peak = 1 } = getSize(fault) ?? {};
+  const lastPause = sumSeconds(selectLastRun(fault, 'good'));
+  const longestPause = Math.max(lastPause, getMeasuredPause(indicator) - stepSeconds);
+  // The fault begins with a burst, so its last pause must be completed to get whole cycles.
+  const meanShare = (mean * sumSeconds(fault)) / (sumSeconds(fault) + longestPause - lastPause);
+  // The steps at both ends of a pause hide a part of it. Steps that all have the same share hide nothing.
+  const hiddenPause = 2 * stepSeconds * (1 - mean / peak);
+  return {
+    meanShare,
+    sustainedShare: Math.max(mean, ...listSustainedShares(fault)),
+    pauseSeconds: longestPause + hiddenPause,
+  };
+}
 
-/** Divides failing requests at their pauses. A few requests that succeed by luck are no pause. */
-function listBursts(failure: Timeline): Measurement[][] {
-  const share = getMeanValue(failure) ?? 1;
-  const found: Measurement[][] = [];
-  let start = 0;
-  for (const pause of listRuns(failure, 'good').filter((run) => !isLuck(run, share))) {
-    const index = failure.findIndex((item) => pause.includes(item));
-    found.push(failure.slice(start, index));
-    start = index + pause.length;
-  }
-  return [...found, failure.slice(start)];
+function listSustainedShares(fault: Timeline): number[] {
+  const earliest = (fault[0]?.from ?? 0) + sustainedSeconds;
+  return fault
+    .filter(({ to }) => to >= earliest)
+    .flatMap(({ to }) => getMeanValue(selectSince(selectBefore(fault, to), to - sustainedSeconds)) ?? []);
 }
 
 function getSize(failure: Timeline): { mean: number; peak: number } | undefined {

@@ -117,7 +117,7 @@ export async function checkRecovery(
     if (round.mayRecover) await updateWorkloads(round);
     await runReaders(round, symptomReaders);
     const isFailing = hasRecentFailure(round);
-    if (isFailing) await runReaders(round, controlReaders, 'control');
+    if (isFailing) await readControls(round);
     if (isFailing || round.mayRecover)
       await runReaders(round, { 'other faults': (current) => readOtherFaults(current, otherFault, findOtherOutage) });
   }
@@ -158,7 +158,7 @@ export async function measureAfterRecovery(
   const targets = await readTargets(round);
   round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
   await runReaders(round, workloadReaders);
-  if (hasRecentFailure(round)) await runReaders(round, controlReaders, 'control');
+  if (hasRecentFailure(round)) await readControls(round);
   const { indicators, rollout, elapsedSeconds, now } = round;
   const times = { elapsedSeconds, checkedAt: now, nextCheckAt: addSeconds(now, intervalSeconds) };
   return { ...previous, ...times, rollout, indicators: limitSize(indicators) };
@@ -206,7 +206,12 @@ function rewind({ indicators, rollout }: Verification, time: number): Pick<Verif
   const limit = (at: number | undefined) => at && Math.min(at, time);
   return {
     indicators: indicators.map((item) => ({ ...item, measurements: selectBefore(item.measurements, time) })),
-    rollout: { ...rollout, effectAt: limit(rollout.effectAt), progressAt: limit(rollout.progressAt) },
+    rollout: {
+      ...rollout,
+      effectAt: limit(rollout.effectAt),
+      progressAt: limit(rollout.progressAt),
+      errorAt: limit(rollout.errorAt),
+    },
   };
 }
 
@@ -232,6 +237,13 @@ async function readTargets(round: Round): Promise<TargetReading[]> {
     if (reading) readings.push(reading);
   }
   return readings;
+}
+
+/** A control does not wait for the fix to take effect, so it is measured from the start of the plan. */
+async function readControls(round: Round): Promise<void> {
+  const sinceStart = { ...round, rollout: { ...round.rollout, effectAt: 0 } };
+  await runReaders(sinceStart, controlReaders, 'control');
+  round.indicators = sinceStart.indicators;
 }
 
 /** An error does not show that the fix has failed or worked, so it makes the reader's indicators unknown. */

@@ -4,7 +4,7 @@ import { type Round, toElapsed } from './readers/round.ts';
 import type { TargetState } from './readers/target-state.ts';
 import { roundTime } from './timeline.ts';
 
-/** Pods that fail this long after the last progress are not merely waiting for each other. */
+/** Pods that fail for this long without any progress are not merely waiting for each other. */
 const stallSeconds = 75;
 /** An autoscaler or a reloader reacts to a fix within this time, and its rollout is part of the fix. */
 const reactionSeconds = 120;
@@ -16,24 +16,31 @@ export function advanceRollout(previous: Rollout, state: TargetState, round: Rou
   const waited = { ...previous, generation, waitedSeconds: roundTime(previous.waitedSeconds + observedSeconds) };
   if (state.is === 'unknown') return { ...waited, generation: previous.generation };
   const deadlineSeconds = state.progressDeadlineSeconds;
-  if (state.is === 'failed')
-    return { ...waited, is: 'failed', effectAt: previous.effectAt ?? previous.progressAt ?? now };
+  // The time in which new pods are only being created is part of any rollout, and says nothing about the fix.
+  const errorAt = previous.errorAt ?? roundTime(now - observedSeconds);
+  if (state.is === 'failed') return { ...waited, is: 'failed', effectAt: previous.effectAt ?? errorAt };
 
   const hasArrived = state.is === 'passed' || state.followsPods === true;
   if (previous.is === 'complete') {
     const isContinued = !hasArrived && generation !== previous.generation && previous.waitedSeconds < reactionSeconds;
     return isContinued ? { is: 'running', progressAt: now, waitedSeconds: 0, generation } : waited;
   }
+  // Pods that are healthy between their crashes must not start the verification anew.
+  if (hasArrived && previous.is === 'failed') return { ...waited, is: 'complete' };
   if (state.is === 'passed' || hasArrived)
     return { ...waited, is: 'complete', effectAt: now, progressAt: now, waitedSeconds: 0, deadlineSeconds };
 
   const current = { ...waited, ...trackProgress(waited, state.progress, now), deadlineSeconds };
   const { progressAt = now, waitedSeconds } = current;
-  const failedSeconds = state.failedAt ? Math.min(waitedSeconds, toElapsed(round, state.failedAt) - progressAt) : 0;
-  if (state.hasError) current.crashedSeconds = Math.max(previous.crashedSeconds ?? 0, failedSeconds);
+  const failingSince = state.hasError ? Math.max(progressAt, errorAt) : progressAt;
+  const failedSeconds = state.failedAt ? Math.min(waitedSeconds, toElapsed(round, state.failedAt) - failingSince) : 0;
+  if (state.hasError) {
+    current.errorAt = errorAt;
+    current.crashedSeconds = Math.max(previous.crashedSeconds ?? 0, failedSeconds);
+  }
   const isOverdue = waitedSeconds >= Math.max(settings.deadlineSeconds, deadlineSeconds ?? 0);
   if (failedSeconds >= stallSeconds || (state.hasError && isOverdue))
-    return { ...current, is: 'stalled', effectAt: progressAt };
+    return { ...current, is: 'stalled', effectAt: failingSince };
   return { ...current, is: 'running', effectAt: state.isServing ? (previous.effectAt ?? now) : undefined };
 }
 

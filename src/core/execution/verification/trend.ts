@@ -1,7 +1,7 @@
 // Compares what one indicator shows after a fix with what it showed before. The rules are the same for every source.
 import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
-import { compareWithFault, isLuck, selectFailure, selectFault } from './failure-size.ts';
+import { type Comparison, compareWithFault, isLuck, selectFailure, selectFault } from './failure-size.ts';
 import {
   getMeanValue,
   isBad,
@@ -28,9 +28,9 @@ export interface Trend {
   /**
    * - `ended`: it was bad, and has been good for longer than the fault's pauses.
    * - `paused`: it was bad, and has been good for less than that.
-   * - `reduced`, `unchanged` and `worse`: it is bad, and this is how it compares with the time before.
+   * - Any other: it is bad, and this is how it compares with the time before.
    */
-  change: 'ended' | 'paused' | 'reduced' | 'unchanged' | 'worse' | undefined;
+  change: 'ended' | 'paused' | Comparison | undefined;
   /** Whether it had ended after the fix, and is bad again. */
   hasRelapsed: boolean;
   /** For how long its present failure has been observed. It is zero for stray failures and for a falling metric. */
@@ -89,15 +89,17 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   if (failure.length > 0) {
     const withoutFault = before === 'good' ? 'worse' : 'unchanged';
     const change = before === 'bad' ? compareWithFault(indicator, failure) : withoutFault;
-    const isClear = change !== undefined && !isStray(indicator, failure) && !isFalling(indicator, failure);
+    const isClear = change !== 'undecided' && !isStray(indicator, failure) && !isFalling(indicator, failure);
     return {
       ...common,
-      change: change ?? 'unchanged',
+      change,
       hasRelapsed: before !== 'good' && listRuns(after, 'good').some(showsEnd),
       badSeconds: isClear ? Math.max(0, sumSeconds(failure) - stepSeconds) : 0,
     };
   }
-  const improvement = showsEnd(good) ? 'ended' : 'paused';
+  // What has returned once may do so again.
+  const hasReturned = listRuns(after, 'good').length > 1 && after.some(isBad);
+  const improvement = showsEnd(good) && (isGood || !hasReturned) ? 'ended' : 'paused';
   const change = before === 'bad' && good.length > 0 ? improvement : undefined;
   return { ...common, change, hasRelapsed: false, badSeconds: 0 };
 }

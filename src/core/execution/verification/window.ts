@@ -20,13 +20,16 @@ export function getWindow({ indicators, settings }: RecoveryEvidence): number {
   return getStabilityWindow(settings, Math.max(0, ...pauses));
 }
 
-/** Lists the indicators that show the fault's pauses. Where requests failed, an error of unknown age says less. */
+/**
+ * Lists the indicators that show the fault's pauses. If requests have clearly failed somewhere, stray failures elsewhere
+ * and errors of unknown age are probably not part of it.
+ */
 export function listTimingIndicators(indicators: readonly Indicator[]): Indicator[] {
   const affected = indicators.filter(({ relation }) => relation === 'affected');
-  const haveRequestsFailed = affected.some(
-    (item) => item.kind === 'requests' && !isStray(item, selectBefore(item.measurements).filter(isBad)),
+  const clear = affected.filter(
+    (item) => item.evidence !== 'weak' && !isStray(item, selectBefore(item.measurements).filter(isBad)),
   );
-  return affected.filter(({ evidence }) => evidence !== 'weak' || !haveRequestsFailed);
+  return clear.some(({ kind }) => kind === 'requests') ? clear : affected;
 }
 
 /** Returns the longest time between two failures before the fix, in seconds. */

@@ -156,7 +156,7 @@ function layOutPlan(details: ApprovalDetails) {
   const change = redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
   const essentials: Facts = {
     ...Object.fromEntries(notices.map(({ title, text }) => [title, text])),
-    Question: confirmation?.message,
+    Question: confirmation?.chatMessage ?? confirmation?.message,
     ...Object.fromEntries(facts.map(({ label, text }) => [label, text])),
   };
   const whole = toFacts(essentials, sanitizeLong);

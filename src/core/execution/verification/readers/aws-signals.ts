@@ -97,12 +97,14 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   const isTarget = label === formatAwsRef(plan.target);
   const mustWork = restoresAwsState(plan) && (isTarget || state.wasActive);
   const recorded = selectBefore(previous?.measurements ?? []).filter(isConclusive);
-  const timeline = addMeasurements(recorded, measureRequests([], before, state));
+  let timeline = addMeasurements(recorded, measureRequests([], before, state));
   const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
   // A target group counts no requests while its service has no task, whichever plan repairs that.
   const hadNoTasks =
     isViewOf(view, 'targetGroup') &&
     round.indicators.some((item) => item.kind === 'availability' && selectBefore(item.measurements).some(isBad));
+  // What it served before the tasks stopped is not the state that the fix has replaced.
+  if (hadNoTasks && !timeline.some(isBad)) timeline = timeline.filter(({ from }) => from >= brokenAt);
   const hasStopped =
     (mustWork || hadNoTasks) &&
     state.wasActive &&

@@ -74,7 +74,10 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
       state = norm;
     }
     const period = unread && getCountedPeriod(round, unread, stepSeconds);
+    const last = previous?.measurements.at(-1);
     if (period) measurements = await measure(period, state);
+    // A source that has failed stays unknown until it has counted the present again.
+    else if (unread && last?.is === 'unknown') measurements = addMeasurements(measurements, [{ ...last, ...unread }]);
   } catch (error) {
     const failure = toUnreadable(name, toGapReason(error));
     const period = unread ?? (state ? undefined : baseline);

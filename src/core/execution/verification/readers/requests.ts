@@ -59,14 +59,30 @@ export function measureRequests(
 function measureCount(timeline: readonly Measurement[], { failed, ...count }: RequestCount, norm: Norm): Measurement {
   const good = { ...count, is: 'good', value: failed / count.total } as const;
   if (good.value <= norm.toleratedShare) return good;
+  const sameSide = count.from < 0 ? timeline : selectSince(timeline, 0);
+  if (isUsualFailure([...sameSide, good], norm)) return good;
   const expected = norm.usualShare * count.total;
   const isBeyondChance = failed >= expected + 3 * Math.sqrt(expected) + minFailures;
-  const since = Math.max(count.to - contextSeconds, count.from < 0 ? -Infinity : 0);
-  const recent = [...selectSince(timeline, since), good];
+  const recent = [...selectSince(sameSide, count.to - contextSeconds), good];
   // A usual failure must not weigh more because it is among the first requests that were measured.
   const weight = norm.usualShare > 0 ? Math.min(1, sumSeconds(recent) / contextSeconds) : 1;
   const recentShare = weight * (getMeanValue(recent) ?? 0);
   return isBeyondChance || recentShare > norm.toleratedShare ? { ...good, is: 'bad' } : good;
+}
+
+/**
+ * Whether the latest failure is the only one among so many requests that the usual share explains it. With
+ * little traffic, a minute has too few requests to show that.
+ */
+function isUsualFailure(timeline: readonly Measurement[], { usualShare }: Norm): boolean {
+  let [requests, failures] = [0, 0];
+  for (const { total = 0, value = 0 } of timeline.toReversed()) {
+    requests += total;
+    failures += total * value;
+    if (Math.round(failures) > 1) return false;
+    if (Math.round(requests * usualShare) >= 1) return true;
+  }
+  return false;
 }
 
 /** A request that hangs is not counted, and neither is one that a stale source has missed. */

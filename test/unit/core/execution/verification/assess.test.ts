@@ -115,6 +115,12 @@ test.for<[string, Indicator[], string, Options?]>([
 
   ['nothing changes', [requests('55|5')], 'no_effect at 60: roll_back'],
   ['a restored state changes nothing', [requests('55|5')], 'no_effect at 60: kept', restore],
+  [
+    'fewer requests fail while the rollout stalls',
+    [pods('X|X'), requests('88|2')],
+    'no_effect at 20: confirm',
+    { rollout: { is: 'stalled' } },
+  ],
   ['the rollout stalls', [pods('X|X')], 'no_effect at 20: roll_back', { rollout: { is: 'stalled' } }],
   ['pods that served nothing are lost', [requests('XX|X'), pods('.|X')], 'no_effect at 40: roll_back'],
   ['a control has always failed', [requests('55|5'), control('55|5')], 'no_effect at 60: roll_back'],
@@ -151,6 +157,37 @@ test.for<[string, Indicator[], string, Options?]>([
   ['a log falls silent', [errors('55|_')], 'inconclusive/no_symptom at 60: unverified'],
 ])('the verdict if %s', ([, indicators, expected, options]) => {
   expect(judge(indicators, options)).toBe(expected);
+});
+
+test.for([0, 1, 2, 3, 4, 5])('bursts are compared alike if the fix comes %i steps into their cycle', (phase) => {
+  const judgeBursts = (cycle: string) =>
+    judge([requests(`${'66....'.repeat(4).slice(0, 18 + phase)}|${cycle.repeat(14).slice(phase)}`)]);
+  expect(judgeBursts('66....')).toMatch(/^no_effect/);
+  expect(judgeBursts('22....')).toMatch(/^better/);
+  expect(judgeBursts('666666')).toMatch(/^worse/);
+});
+
+test('a fault that had grown before the fix is not blamed on it', () => {
+  expect(judge([requests('1......1111888888|8')])).toMatch(/^no_effect/);
+});
+
+test('a failure stays explained by a disturbance after both have ended', () => {
+  const indicators = [requests('5..........5|XXXXXXXXXX.'), control('..|XXXXXXXXXX.')];
+  expect(assess(measureUntil(500, indicators))).toMatchObject({ verdict: 'inconclusive', reason: 'disturbed' });
+});
+
+test('a moment without requests between failures is not described as passing', () => {
+  expect(assess(measureUntil(40, [requests('55|5_5')])).message).toBe('Not recovered yet: 50 % of requests failed.');
+});
+
+test('the question whether to roll back quotes no log in chat', () => {
+  const evidence = measureUntil(60, [errors('??|5', { name: 'the error "no account for ada"' })]);
+  expect(concludeVerification(buildTemplatePlan(cart), { ...evidence, ...assess(evidence) })).toMatchObject({
+    confirmation: {
+      message: expect.stringContaining('ada'),
+      chatMessage: expect.stringMatching(/^(?!.*ada)Roll back/),
+    },
+  });
 });
 
 test('a wait beyond the configured window says what it is for', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
 import { buildTarget, runToVerdict } from './fixtures.ts';
 
@@ -95,4 +96,14 @@ describe('requests that clients gave up on', () => {
   ])('that %s', async (_, percentages, verdict) => {
     expect(await verifyShares(percentages)).toBe(verdict);
   });
+});
+
+test('a forbidden log withholds a recovery only if the diagnosis could still read logs', async () => {
+  const log: Log = () => {
+    throw new MendgateError('Forbidden', 'cannot get pods/log', 'Allow it.');
+  };
+  const verifyAfter = (observations: object[]) =>
+    runToVerdict(() => ({ log }), { before: { log }, diagnosis: { findings: [], observations } as never });
+  expect(await verifyAfter([])).toMatchObject({ verdict: 'recovered' });
+  expect(await verifyAfter([{ type: 'log', resource: buildTarget() }])).toMatchObject({ reason: 'unreadable' });
 });

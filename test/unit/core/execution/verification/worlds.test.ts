@@ -1,10 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { ScanUsage } from '../../../../../src/contracts/incidents/scan-usage.ts';
+import { recheckSeconds } from '../../../../../src/core/execution/verification/schedule.ts';
+import { keys } from '../../../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../../src/core/platform/store/schemas.ts';
 import { mendgate } from '../../../../support/worlds/driver.ts';
 import { checkWorld } from '../../../../support/worlds/properties.ts';
 import type { Rule } from '../../../../support/worlds/rules.ts';
-import type { Answer, Responder } from '../../../../support/worlds/run.ts';
-import { generateWorld } from '../../../../support/worlds/world.ts';
+import { type Answer, type Responder, runWorld } from '../../../../support/worlds/run.ts';
+import { generateWorld, never, type World } from '../../../../support/worlds/world.ts';
 
 const seed = 1;
 const listIndexes = (length: number): number[] => Array.from({ length }, (_, index) => index);
@@ -15,6 +20,31 @@ const regressions = [68, 85, 97, 110, 131, 171, 210, 293, 298];
 test.each([...listIndexes(10), ...regressions])('verification is safe, live and stable in world %i', async (index) => {
   expect((await checkWorld(generateWorld(seed, index), mendgate)).violations).toEqual([]);
 });
+
+test.each(['lambda', 'ecs'] as const)(
+  'six hours of measuring %s use a fraction of the paid reads',
+  async (platform) => {
+    const base = generateWorld(seed, 0);
+    const world: World = {
+      ...base,
+      platform,
+      fault: { symptom: 'requests', pattern: 'steady', share: 1, from: -300, to: never },
+      fix: { effect: 'right', isRestore: true, strategy: 'RollingUpdate', readyAt: 2 },
+      traffic: 'stops',
+    };
+    let loadUsage = async (): Promise<ScanUsage | undefined> => undefined;
+    const responder: Responder = (ports, incident, proposal) => {
+      loadUsage = async () =>
+        (await loadItem(ports.store, schemas.scanUsage, keys.scanUsage(incident.tenant, incident.id)))?.value;
+      return mendgate(ports, incident, proposal);
+    };
+    const answers = await runWorld(world, responder, ({ at }) => at > recheckSeconds);
+    expect(answers.at(-1)?.at).toBeGreaterThan(recheckSeconds);
+    const { metrics, searches } = (await loadUsage())?.aws ?? {};
+    expect(metrics).toBeLessThan(4000);
+    expect(searches).toBe(0);
+  },
+);
 
 async function listBrokenRules(responder: Responder): Promise<Rule[]> {
   const results = await Promise.all(listIndexes(100).map((index) => checkWorld(generateWorld(seed, index), responder)));
