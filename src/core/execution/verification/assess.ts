@@ -2,7 +2,7 @@
 import { formatResource } from '../../../contracts/common/resource.ts';
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { describeProblems, describeRecovery, describeWindow } from './messages.ts';
-import { isBad, selectBefore, selectLastRun, selectSince, sumSeconds, sumTotals } from './timeline.ts';
+import { getMeanValue, isBad, selectBefore, selectLastRun, selectSince, sumSeconds, sumTotals } from './timeline.ts';
 import { hasOwnPeriod, listTrends, type Trend } from './trend.ts';
 import { defaultAlertResolveSeconds, getWindow, isStray } from './window.ts';
 
@@ -59,10 +59,8 @@ function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvide
   if (rollout.is === 'running') return inconclusive('rollout', `${problems}, and the rollout has not ended`);
 
   const hopeful = affected.filter((trend) => mayHaveImproved(trend, evidence));
-  const failure = {
-    message: `Not recovered: ${problems}.`,
-    ...(hopeful.length === 0 && isComparable(failing, affected) && { isRollbackSafe: true as const }),
-  };
+  const isRollbackSafe = hopeful.length === 0 && isComparable(failing, affected) && !wasDisturbed(evidence);
+  const failure = { message: `Not recovered: ${problems}.`, ...(isRollbackSafe && { isRollbackSafe }) };
   if (failing.some((trend) => isWorse(trend, affected))) {
     const [improved] = hopeful;
     if (improved)
@@ -194,9 +192,10 @@ function isUnsettled(trend: Trend, { rollout, elapsedSeconds }: RecoveryEvidence
   const { indicator, change, hasRelapsed, after } = trend;
   const { evidence, stepSeconds = 0 } = indicator;
   const isDue = after.length === 0 && elapsedSeconds < (rollout.effectAt ?? 0) + stepSeconds;
-  const mayBeWorse = evidence === 'direct' && (isDue || change === 'undecided' || change === 'worse');
-  const mayHaveEnded = (evidence !== 'weak' && change === 'paused') || (evidence === 'direct' && hasRelapsed);
-  return mayBeWorse || (mayHaveEnded && rollout.is === 'complete');
+  const mayBeWorse = evidence === 'direct' && (isDue || change === 'elevated' || change === 'worse');
+  const mayBeBetter =
+    (evidence !== 'weak' && change === 'paused') || (evidence === 'direct' && (hasRelapsed || change === 'undecided'));
+  return mayBeWorse || (mayBeBetter && rollout.is === 'complete');
 }
 
 /** A workload that still fails has not got better because its pods became ready, or because one error has stopped. */
@@ -208,10 +207,13 @@ function hasEnded({ indicator: { resource }, change }: Trend, failing: readonly 
   return change === 'ended' && !(resource && names.includes(formatResource(resource)));
 }
 
-function isWorse({ indicator, change }: Trend, affected: readonly Trend[]): boolean {
-  const wasDown = ({ indicator: { kind, measurements } }: Trend) =>
-    kind === 'requests' && (selectBefore(measurements).findLast(({ total }) => total)?.value ?? 0) >= outageShare;
-  return change === 'worse' && !(indicator.kind === 'availability' && affected.some(wasDown));
+const isWorse = ({ indicator, change }: Trend, affected: readonly Trend[]): boolean =>
+  change === 'worse' && !(indicator.kind === 'availability' && affected.some(wasOutage));
+
+function wasOutage({ indicator }: Trend): boolean {
+  const counted = selectBefore(indicator.measurements).filter(({ total }) => total);
+  const latest = selectSince(counted, (counted.at(-1)?.to ?? 0) - patience.unchanged);
+  return indicator.kind === 'requests' && !isStray(indicator, latest) && (getMeanValue(latest) ?? 0) >= outageShare;
 }
 
 /** A process that hangs logs no error either, so an empty log proves nothing. */

@@ -14,8 +14,11 @@ import { getMeasuredPause } from './window.ts';
 
 type Timeline = readonly Measurement[];
 
-/** How a failure compares with the fault before the fix. It is `undecided` while more than one answer is possible. */
-export type Comparison = 'worse' | 'unchanged' | 'reduced' | 'undecided';
+/**
+ * How a failure compares with the fault before the fix. While chance or the phase could explain what is seen, it is
+ * `elevated` if it looks worse, and otherwise `undecided`.
+ */
+export type Comparison = 'worse' | 'unchanged' | 'reduced' | 'elevated' | 'undecided';
 
 /** A fault would spare requests that should have had this many failures less than once in a hundred times. */
 const minExpectedFailures = 5;
@@ -66,22 +69,26 @@ interface RequestFault {
   /** The highest share that lasted for {@link sustainedSeconds}. */
   sustainedShare: number;
   pauseSeconds: number;
+  requestsPerSecond: number;
 }
 
 /**
  * Asks whether the earlier fault could have caused these measurements. Depending on its phase, a period has up to one
  * pause more or less than average, so the range of possible shares narrows as the period grows.
  */
-function compareRequests({ meanShare, sustainedShare, pauseSeconds }: RequestFault, period: Timeline): Comparison {
-  const share = getMeanValue(period) ?? 0;
-  const spread = (meanShare * pauseSeconds) / sumSeconds(period.filter(({ total }) => total !== undefined));
+function compareRequests(fault: RequestFault, period: Timeline): Comparison {
+  const { meanShare, sustainedShare, pauseSeconds, requestsPerSecond } = fault;
+  const [share, total] = [getMeanValue(period) ?? 0, sumTotals(period)];
+  // Fewer requests than before can mean that their source has covered only a part of the period.
+  const seconds = Math.min(sumSeconds(period), total / requestsPerSecond);
+  const spread = (meanShare * pauseSeconds) / seconds;
   if (share < parts.maxReduced * (meanShare - spread)) return 'reduced';
-  if (Math.round(sumFailures(period)) < minSample) return 'undecided';
+  const hasSample = Math.round(sumFailures(period)) >= minSample;
   if (share < sustainedShare + worseMargin)
-    return share >= parts.minUnchanged * (meanShare + spread) ? 'unchanged' : 'undecided';
+    return hasSample && share >= parts.minUnchanged * (meanShare + spread) ? 'unchanged' : 'undecided';
   // This is at least two standard deviations of a share among so many requests.
-  const chance = 1 / Math.sqrt(sumTotals(period));
-  return share >= meanShare + Math.max(burstFactor * spread + worseMargin, chance) ? 'worse' : 'undecided';
+  const chance = 1 / Math.sqrt(total);
+  return hasSample && share >= meanShare + Math.max(burstFactor * spread + worseMargin, chance) ? 'worse' : 'elevated';
 }
 
 function describeFault(indicator: Indicator): RequestFault {
@@ -99,6 +106,7 @@ function describeFault(indicator: Indicator): RequestFault {
     meanShare,
     sustainedShare: Math.max(mean, ...listSustainedShares(fault)),
     pauseSeconds: longestPause + hiddenPause,
+    requestsPerSecond: sumTotals(fault) / sumSeconds(fault),
   };
 }
 

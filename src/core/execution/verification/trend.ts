@@ -89,7 +89,8 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   if (failure.length > 0) {
     const withoutFault = before === 'good' ? 'worse' : 'unchanged';
     const change = before === 'bad' ? compareWithFault(indicator, failure) : withoutFault;
-    const isClear = change !== 'undecided' && !isStray(indicator, failure) && !isFalling(indicator, failure);
+    const isDecided = change !== 'undecided' && change !== 'elevated';
+    const isClear = isDecided && !isStray(indicator, failure) && !isFalling(indicator, failure);
     return {
       ...common,
       change,

@@ -6,7 +6,7 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { addMeasurements } from '../timeline.ts';
+import { addMeasurements, getMeanValue, isBad, selectBefore } from '../timeline.ts';
 import { getToleratedShare, getUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
@@ -29,6 +29,8 @@ const maxStepSeconds = 120;
 /** A longer period is read in parts of this length, which show the pauses of a fault. */
 const partSeconds = 30;
 const minFailedShare = 0.03;
+/** A burst has less than this share of a period that also holds a pause of one step. */
+const maxBlurredShare = 1 / 3;
 const concurrency = 4;
 
 /** It is set once the time before the fix has been read. */
@@ -83,11 +85,18 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     const period = unread ?? (state ? undefined : baseline);
     if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
   }
+  const pauseSeconds = getHiddenPause(measurements, stepSeconds);
   return recordPeriods(
     round,
-    { id, name, resource: object, kind: 'requests', relation, stepSeconds, state },
+    { id, name, resource: object, kind: 'requests', relation, stepSeconds, pauseSeconds, state },
     measurements,
   );
+}
+
+/** Long periods that overlap make bursts of failures look like a steady, low share. Returns the pause that they can hide. */
+function getHiddenPause(measurements: readonly Measurement[], stepSeconds = 0): number | undefined {
+  const share = getMeanValue(selectBefore(measurements).filter(isBad)) ?? 1;
+  return stepSeconds > partSeconds && share < maxBlurredShare ? stepSeconds : undefined;
 }
 
 /**

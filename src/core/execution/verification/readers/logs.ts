@@ -38,8 +38,6 @@ interface LogIndicator {
 }
 
 const minFailedShare = 0.05;
-/** Where only the fault has ever failed requests, fewer failures are enough to show that a part of it remains. */
-const minLeftoverShare = 0.03;
 /** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
 const dominantShare = 0.5;
 /** An error has stopped if it is both this small a share of the log, and this small a part of its earlier rate. */
@@ -215,10 +213,7 @@ function measureLoggedRequests(
   const message = `${label} has logged too few requests to show whether they succeed`;
   return measureRequests(earlier, counts, {
     usualShare: baseline.usualFailedShare,
-    toleratedShare: getToleratedShare(
-      baseline.usualFailedShare,
-      wasBad && baseline.usualFailedShare === 0 ? minLeftoverShare : minFailedShare,
-    ),
+    toleratedShare: getToleratedShare(baseline.usualFailedShare, minFailedShare),
     silence: mustServe ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
   });
 }

@@ -1,6 +1,7 @@
 // Turns counts of requests into measurements, whether they come from a log, a metrics source or CloudWatch.
 import type { Measurement } from '../../../../contracts/remediation/verification.ts';
-import { getMeanValue, selectBefore, selectSince, sumSeconds, sumTotals } from '../timeline.ts';
+import { selectFailure } from '../failure-size.ts';
+import { getMeanValue, isBad, selectBefore, selectSince, sumFailures, sumSeconds, sumTotals } from '../timeline.ts';
 import { minFailures } from '../window.ts';
 import type { Period, Sample } from './round.ts';
 
@@ -23,6 +24,8 @@ interface Norm {
 /** A higher share of failures long before an alert is no baseline. It is an outage that began early. */
 export const maxUsualShare = 0.25;
 const maxToleratedRise = 0.1;
+/** Where no request usually fails, a fault goes on while it has more than this share, or this part of its earlier one. */
+const maxLeftover = { share: 0.03, part: 0.25 };
 /** A few failures are judged together with the requests of this time before them. */
 const contextSeconds = 60;
 /** Chance leaves out this many expected requests in a row about once in 3,000 times. */
@@ -58,7 +61,9 @@ export function measureRequests(
 
 function measureCount(timeline: readonly Measurement[], { failed, ...count }: RequestCount, norm: Norm): Measurement {
   const good = { ...count, is: 'good', value: failed / count.total } as const;
-  if (good.value <= norm.toleratedShare) return good;
+  if (failed === 0) return good;
+  const toleratedShare = count.from < 0 ? norm.toleratedShare : getLeftoverShare(timeline, norm);
+  if (good.value <= toleratedShare) return good;
   const sameSide = count.from < 0 ? timeline : selectSince(timeline, 0);
   if (isUsualFailure([...sameSide, good], norm)) return good;
   const expected = norm.usualShare * count.total;
@@ -67,7 +72,16 @@ function measureCount(timeline: readonly Measurement[], { failed, ...count }: Re
   // A usual failure must not weigh more because it is among the first requests that were measured.
   const weight = norm.usualShare > 0 ? Math.min(1, sumSeconds(recent) / contextSeconds) : 1;
   const recentShare = weight * (getMeanValue(recent) ?? 0);
-  return isBeyondChance || recentShare > norm.toleratedShare ? { ...good, is: 'bad' } : good;
+  return isBeyondChance || recentShare > toleratedShare ? { ...good, is: 'bad' } : good;
+}
+
+/** Returns the share that is good after a fix. What is left of a small fault must not pass as noise. */
+function getLeftoverShare(timeline: readonly Measurement[], { usualShare, toleratedShare }: Norm): number {
+  const fault = selectFailure(selectBefore(timeline));
+  if (sumFailures(fault.filter(isBad)) < minFailures) return toleratedShare;
+  // A failure that hovers around the limit must not end each time that it dips below.
+  const limit = timeline.at(-1)?.is === 'bad' ? (usualShare + toleratedShare) / 2 : toleratedShare;
+  return usualShare > 0 ? limit : Math.min(limit, maxLeftover.share, maxLeftover.part * (getMeanValue(fault) ?? 1));
 }
 
 /**
