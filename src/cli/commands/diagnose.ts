@@ -92,6 +92,8 @@ export const diagnoseCommand = defineCommand({
     printLine(formatDiagnosis(diagnosis, getFormatOptions(options.verbose, at), seen));
     const nextSteps = formatNextSteps(diagnosis, getFormatOptions(false, at));
     if (nextSteps !== '') printLine(`\n${nextSteps}`);
+    if (diagnosis.verdicts?.length)
+      printLine('\nThat was the state before any fix. The export also has these verdicts:');
     for (const verdict of diagnosis.verdicts ?? [])
       printLine(`\n${formatReplayedVerdict(verdict, getFormatOptions(options.verbose, at))}`);
   },

@@ -5,22 +5,28 @@ import type { FormatOptions } from './finding.ts';
 import { type Block, joinBlocks, toBlocks } from './screen.ts';
 
 /** Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed. */
-export function listMeasurementBlocks(evidence: RecoveryEvidence | undefined, options: FormatOptions): Block[] {
+export function listMeasurementBlocks(
+  evidence: (RecoveryEvidence & Assessment) | undefined,
+  options: FormatOptions,
+): Block[] {
   const rows = evidence ? listMeasurementRows(evidence) : [];
   const shown = options.verbose ? rows : rows.slice(0, maxSummaryRows);
   const lines = shown.map(
     ({ name, mark, before, after }) => `${name}${mark ? ` (${mark})` : ''}: ${before.text} → ${after.text}`,
   );
   if (rows.length > shown.length) lines.push(`(${rows.length - shown.length} more with --verbose)`);
+  // The overview explains any other verdict, but not what a recovery rests on.
+  if (evidence?.verdict === 'recovered') lines.push(evidence.message);
   return toBlocks('Measured', lines, options);
 }
 
 /** Formats the verdict that the measurements in an export give now, next to the one that was recorded. */
 export function formatReplayedVerdict({ recorded, replayed }: ReplayedVerdict, options: FormatOptions): string {
+  const isRepeated = recorded.verdict === 'recovered' && replayed.message === recorded.message;
   return joinBlocks([
     ...toBlocks('Fix', [recorded.title], options),
     ...toBlocks('Recorded', [formatVerdict(recorded)], options),
-    ...toBlocks('Replayed', [formatVerdict(replayed), replayed.message], options),
+    ...toBlocks('Replayed', [formatVerdict(replayed), ...(isRepeated ? [] : [replayed.message])], options),
     ...listMeasurementBlocks(recorded, options),
   ]);
 }

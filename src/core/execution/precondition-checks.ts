@@ -19,7 +19,7 @@ import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { probeAnalyzerId } from '../probes/plan.ts';
 import type { CheckContext } from './verification/context.ts';
-import { describeAwsGap } from './verification/readers/aws.ts';
+import { describeAwsGap } from './verification/readers/aws/targets.ts';
 import { getPlanScope } from './verification/readers/kubernetes/plan-scope.ts';
 import { runPlanProbes, toProbeState } from './verification/readers/probes.ts';
 

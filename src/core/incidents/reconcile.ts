@@ -7,7 +7,7 @@ import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
-import { wasDisturbed } from '../execution/verification/assess.ts';
+import { wasDisturbed } from '../execution/verification/controls.ts';
 import { isRechecked } from '../execution/verification/schedule.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';

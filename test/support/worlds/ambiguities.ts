@@ -19,6 +19,9 @@ const countsRequests = ({ traffic, hasAccessLogs, metrics }: Sources): boolean =
 
 const countsRequestsAfterFix = (world: Sources): boolean => countsRequests(world) && world.traffic !== 'stops';
 
+const showedFailures = (world: World): boolean =>
+  countsRequests(world) && listFailures(world, 'web', { from: world.fault.from, to: 0 }).length > 0;
+
 const hasRequestAlert = ({ alert, traffic }: World): boolean => alert?.watches === 'requests' && traffic !== 'stops';
 
 /** No run lasts longer than this after its fix, unless Mendgate is down. */
@@ -44,7 +47,7 @@ export const ambiguities: readonly Ambiguity[] = [
   {
     reason: 'No source showed the fault before the fix, so none can show that it has ended.',
     waives: ['recovery-missed'],
-    applies: (world) => !countsRequests(world) && !world.alert && world.fault.symptom === 'requests',
+    applies: (world) => !showedFailures(world) && !world.alert && world.fault.symptom === 'requests',
   },
   {
     reason: 'No requests are counted after the fix, so partial, useless and harmful fixes with ready pods look alike.',

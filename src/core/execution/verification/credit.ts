@@ -1,9 +1,9 @@
 // A plan gets credit for a recovery only if the failure ended as the plan took effect.
 import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { patience, showsDisturbance } from './assess.ts';
+import { wasDisturbed } from './controls.ts';
 import { selectBefore, selectLastRun, sumSeconds } from './timeline.ts';
 import { hasEnoughRequests, listTrends, type Trend } from './trend.ts';
-import { getLongestPause } from './window.ts';
+import { getLongestPause, patience } from './window.ts';
 
 /** Whether the measurements show that the failure ended before the fix, or well after it. */
 export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
@@ -12,7 +12,8 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
   const isDelayExplained =
     hasBacklog ||
     otherFix !== undefined ||
-    trends.some((trend) => trend.indicator.relation === 'other_fault' || showsDisturbance(trend, 0));
+    trends.some((trend) => trend.indicator.relation === 'other_fault') ||
+    wasDisturbed(evidence);
   if (!isDelayExplained && (rollout.crashedSeconds ?? 0) >= patience.worse) return true;
 
   const symptoms = trends.filter(({ indicator, before }) => indicator.relation === 'affected' && before === 'bad');

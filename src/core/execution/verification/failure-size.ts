@@ -10,7 +10,7 @@ import {
   sumSeconds,
   sumTotals,
 } from './timeline.ts';
-import { getMeasuredPause } from './window.ts';
+import { getMeasuredPause, minSample } from './window.ts';
 
 type Timeline = readonly Measurement[];
 
@@ -22,8 +22,6 @@ export type Comparison = 'worse' | 'unchanged' | 'reduced' | 'elevated' | 'undec
 
 /** A fault would spare requests that should have had this many failures less than once in a hundred times. */
 const minExpectedFailures = 5;
-/** A share that rests on fewer failed requests than this is mostly chance. */
-const minSample = 8;
 /** A failure is worse if its share has risen by this much. */
 const worseMargin = 0.15;
 /** These parts of the earlier size overlap, so that a failure between them does not stay undecided. */
@@ -32,6 +30,13 @@ const parts = { maxReduced: 0.7, minUnchanged: 0.55 };
 const sustainedSeconds = 120;
 /** No two bursts are alike, so one is worse only if it is this many times as large as the earlier ones. */
 const burstFactor = 1.5;
+/** A small share is worse once it has risen by this multiple of itself, but at least by `minMargin`. */
+const smallShare = { rise: 2, minMargin: 0.05 };
+/** A metric also rises with traffic, so it is worse only at this multiple of its earlier peak. */
+const metricFactor = 5;
+/** Failures are falling if the second half of their period has less than this part of the first half's share. */
+const fallingPart = 0.8;
+const minLatestRequests = 20;
 
 /** Selects the measurements from the first failure to the last. */
 export const selectFailure = (timeline: Timeline): Measurement[] =>
@@ -40,14 +45,28 @@ export const selectFailure = (timeline: Timeline): Measurement[] =>
 /** Selects the measurements from the first failure before the fix to the last. */
 export const selectFault = ({ measurements }: Indicator): Measurement[] => selectFailure(selectBefore(measurements));
 
-/** Whether so few requests have succeeded that a fault which fails this share of them could have spared them all. */
-export const isLuck = (good: Timeline, share: number): boolean =>
-  Math.round(sumTotals(good)) < minExpectedFailures / share;
-
 /**
- * Says how a failure compares with the fault before the fix. Only shares can get worse: a rate or a metric also rises
- * with traffic, and while its window fills.
+ * Whether a fault that fails this share of the requests could have spared as many of them by chance. This is the log
+ * likelihood ratio of a Poisson count, which is simply the expected number of failures if there were none.
  */
+export function isLuck(good: Timeline, share: number): boolean {
+  const [expected, failed] = [share * Math.round(sumTotals(good)), sumFailures(good)];
+  const ratio = expected - failed - (failed > 0 ? failed * Math.log(expected / failed) : 0);
+  return failed >= expected || ratio < minExpectedFailures;
+}
+
+/** Returns the share of the requests that failed just before the fix, from the fewest measurements that can tell. */
+export function getLatestShare({ measurements }: Indicator): number {
+  const counted = selectBefore(measurements).filter(({ total }) => total);
+  const start = counted.findLastIndex((_, index) => sumTotals(counted.slice(index)) >= minLatestRequests);
+  return getMeanValue(counted.slice(Math.max(0, start))) ?? 0;
+}
+
+/** Whether clearly more requests failed just before the fix than in some later measurements. */
+export const wasWorseBefore = (indicator: Indicator, after: Timeline): boolean =>
+  indicator.kind === 'requests' && getLatestShare(indicator) >= (getMeanValue(after) ?? 1) + worseMargin;
+
+/** Says how a failure compares with the fault before the fix. */
 export function compareWithFault(indicator: Indicator, failure: Timeline): Comparison {
   const { kind, measurements } = indicator;
   const fault = selectFault(indicator);
@@ -59,6 +78,9 @@ export function compareWithFault(indicator: Indicator, failure: Timeline): Compa
   if (before === undefined || after === undefined) return 'unchanged';
   const isShare = kind === 'requests' || kind === 'availability';
   if (isShare && after.mean >= before.peak + worseMargin) return 'worse';
+  // A rate rises by itself until the fault has filled its window.
+  const wasLevel = kind === 'metric' && sumSeconds(fault) >= (indicator.lagSeconds ?? 0);
+  if (wasLevel && after.mean > metricFactor * before.peak) return 'worse';
   return after.peak < parts.maxReduced * before.mean ? 'reduced' : 'unchanged';
 }
 
@@ -68,6 +90,8 @@ interface RequestFault {
   meanShare: number;
   /** The highest share that lasted for {@link sustainedSeconds}. */
   sustainedShare: number;
+  /** The share just before the fix, if the fault never paused. */
+  easedShare: number | undefined;
   pauseSeconds: number;
   requestsPerSecond: number;
 }
@@ -82,13 +106,25 @@ function compareRequests(fault: RequestFault, period: Timeline): Comparison {
   // Fewer requests than before can mean that their source has covered only a part of the period.
   const seconds = Math.min(sumSeconds(period), total / requestsPerSecond);
   const spread = (meanShare * pauseSeconds) / seconds;
-  if (share < parts.maxReduced * (meanShare - spread)) return 'reduced';
+  // A fault that had eased by itself is no measure of what the fix has done.
+  const hasRisenAgain = fault.easedShare !== undefined && share >= fault.easedShare + worseMargin;
+  if (share < parts.maxReduced * (meanShare - spread)) return hasRisenAgain ? 'unchanged' : 'reduced';
   const hasSample = Math.round(sumFailures(period)) >= minSample;
-  if (share < sustainedShare + worseMargin)
-    return hasSample && share >= parts.minUnchanged * (meanShare + spread) ? 'unchanged' : 'undecided';
+  const margin = Math.min(worseMargin, Math.max(smallShare.minMargin, smallShare.rise * sustainedShare));
+  if (share < sustainedShare + margin) {
+    const isLevel = share >= parts.minUnchanged * (meanShare + spread) && !isShareFalling(period);
+    return hasSample && isLevel ? 'unchanged' : 'undecided';
+  }
   // This is at least two standard deviations of a share among so many requests.
   const chance = 1 / Math.sqrt(total);
-  return hasSample && share >= meanShare + Math.max(burstFactor * spread + worseMargin, chance) ? 'worse' : 'elevated';
+  return hasSample && share >= meanShare + Math.max(burstFactor * spread + margin, chance) ? 'worse' : 'elevated';
+}
+
+/** Requests can take minutes to recover after a right fix, as when connections are replaced one by one. */
+function isShareFalling(period: Timeline): boolean {
+  const middle = ((period[0]?.from ?? 0) + (period.at(-1)?.to ?? 0)) / 2;
+  const [first = 0, second = 0] = [selectBefore(period, middle), selectSince(period, middle)].map(getMeanValue);
+  return second < fallingPart * first;
 }
 
 function describeFault(indicator: Indicator): RequestFault {
@@ -105,6 +141,7 @@ function describeFault(indicator: Indicator): RequestFault {
   return {
     meanShare,
     sustainedShare: Math.max(mean, ...listSustainedShares(fault)),
+    easedShare: fault.every(isBad) ? getLatestShare(indicator) : undefined,
     pauseSeconds: longestPause + hiddenPause,
     requestsPerSecond: sumTotals(fault) / sumSeconds(fault),
   };

@@ -4,18 +4,18 @@ import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Indicator, Verification } from '../../../contracts/remediation/verification.ts';
-import { assess, patience } from './assess.ts';
+import { assess } from './assess.ts';
 import { type CheckContext, loadAlerts } from './context.ts';
 import { readAlertQueries } from './readers/alert-queries.ts';
 import { readAlerts } from './readers/alerts.ts';
-import { readAwsTargets } from './readers/aws.ts';
-import { readAwsSignals } from './readers/aws-signals.ts';
+import { readAwsSignals } from './readers/aws/signals.ts';
+import { readAwsTargets } from './readers/aws/targets.ts';
 import { readCounts } from './readers/counts.ts';
 import { readExternalChecks } from './readers/external-checks.ts';
+import { readNodes } from './readers/kubernetes/nodes.ts';
 import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './readers/kubernetes/targets.ts';
-import { readLogs } from './readers/logs.ts';
+import { readLogs } from './readers/logs/logs.ts';
 import { readMetrics } from './readers/metrics.ts';
-import { readNodes } from './readers/nodes.ts';
 import { findOtherFixes, followsMitigation, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
 import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
@@ -27,7 +27,7 @@ import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
-import { getWindow } from './window.ts';
+import { getWindow, patience } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
 const targetReaders: Record<string, TargetReader> = {

@@ -1,6 +1,7 @@
 // Compares what one indicator shows after a fix with what it showed before. The rules are the same for every source.
 import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
+import { wasDisturbed } from './controls.ts';
 import { type Comparison, compareWithFault, isLuck, selectFailure, selectFault } from './failure-size.ts';
 import {
   getMeanValue,
@@ -13,7 +14,15 @@ import {
   sumSeconds,
   sumTotals,
 } from './timeline.ts';
-import { getLongestPause, getMeasuredPause, getWindow, isStray, listTimingIndicators, minFailures } from './window.ts';
+import {
+  getLongestPause,
+  getMeasuredPause,
+  getWindow,
+  isStray,
+  listTimingIndicators,
+  minFailures,
+  patience,
+} from './window.ts';
 
 /** How an indicator has developed since the fix took effect. */
 export interface Trend {
@@ -24,7 +33,7 @@ export interface Trend {
   /** For how long it has been good without a break. */
   goodSeconds: number;
   /** Whether it has been good for the whole window. */
-  isGood: boolean;
+  hasPassed: boolean;
   /**
    * - `ended`: it was bad, and has been good for longer than the fault's pauses.
    * - `paused`: it was bad, and has been good for less than that.
@@ -49,13 +58,16 @@ export function listTrends(evidence: RecoveryEvidence): Trend[] {
   const { indicators, rollout, settings } = evidence;
   const windowSeconds = getWindow(evidence);
   const faultPause = Math.max(0, ...listTimingIndicators(indicators).map(getMeasuredPause));
+  const isDelayExplained = evidence.hasBacklog === true || wasDisturbed(evidence);
   return indicators.map((indicator) => {
     // Ready pods are an improvement at once. The window and the rollout show whether they last.
     const pause = indicator.kind === 'availability' ? 0 : Math.max(faultPause, getLongestPause(indicator));
     const endedSeconds = Math.min(windowSeconds, Math.max(minEndedSeconds, settings.gapFactor * pause));
     const before = getStateBefore(indicator);
-    const state = isStray(indicator, selectFault(indicator)) && hadNoPods(indicator, indicators) ? 'unknown' : before;
-    return getTrend(indicator, state, { effectAt: rollout.effectAt ?? 0, windowSeconds, endedSeconds });
+    const state =
+      isStray(indicator, selectFault(indicator).filter(isBad)) && hadNoPods(indicator, indicators) ? 'unknown' : before;
+    const effectAt = indicator.relation === 'control' ? 0 : (rollout.effectAt ?? 0);
+    return getTrend(indicator, state, { effectAt, windowSeconds, endedSeconds, isDelayExplained });
   });
 }
 
@@ -71,7 +83,14 @@ function hadNoPods({ kind, resource }: Indicator, indicators: readonly Indicator
   return selectBefore(health?.measurements ?? []).at(-1)?.value === 1;
 }
 
-type Timing = Record<'effectAt' | 'windowSeconds' | 'endedSeconds', number>;
+interface Timing {
+  effectAt: number;
+  windowSeconds: number;
+  /** After this long without a failure, one has ended. */
+  endedSeconds: number;
+  /** Whether something other than the fault accounts for failures after the fix. */
+  isDelayExplained: boolean;
+}
 
 function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing): Trend {
   const { measurements, kind, stepSeconds = 0 } = indicator;
@@ -79,10 +98,12 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   const after = selectSince(measurements, timing.effectAt);
   const good = selectLastRun(after, 'good');
   const goodSeconds = sumSeconds(good);
-  const isGood = hasOwnPeriod(indicator)
+  const hasPassed = hasOwnPeriod(indicator)
     ? good.length > 0
-    : goodSeconds >= timing.windowSeconds && hasEnoughRequests(indicator, good) && failure.length === 0;
-  const common = { indicator, before, after, goodSeconds, isGood };
+    : goodSeconds >= getRequiredSeconds(indicator, timing) &&
+      hasEnoughRequests(indicator, good) &&
+      failure.length === 0;
+  const common = { indicator, before, after, goodSeconds, hasPassed };
   const showsEnd = (run: Measurement[]) =>
     sumSeconds(run) >= timing.endedSeconds && (kind !== 'requests' || sumTotals(run) >= minFailures);
 
@@ -100,9 +121,17 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   }
   // What has returned once may do so again.
   const hasReturned = listRuns(after, 'good').length > 1 && after.some(isBad);
-  const improvement = showsEnd(good) && (isGood || !hasReturned) ? 'ended' : 'paused';
+  const improvement = showsEnd(good) && (hasPassed || !hasReturned) ? 'ended' : 'paused';
   const change = before === 'bad' && good.length > 0 ? improvement : undefined;
   return { ...common, change, hasRelapsed: false, badSeconds: 0 };
+}
+
+/** Requests that went on failing after the fix must succeed for as long again, or else any long pause would end them. */
+function getRequiredSeconds(indicator: Indicator, { effectAt, windowSeconds, isDelayExplained }: Timing): number {
+  const { kind, measurements, lagSeconds = 0 } = indicator;
+  const failure = selectFailure(selectSince(measurements, effectAt + lagSeconds));
+  if (kind !== 'requests' || isDelayExplained || isStray(indicator, failure.filter(isBad))) return windowSeconds;
+  return Math.max(windowSeconds, Math.min(patience.lingering, sumSeconds(failure)));
 }
 
 /** Says whether an indicator showed a problem before the fix. Without any request, it showed nothing. */
@@ -117,7 +146,7 @@ export function hasEnoughRequests(indicator: Indicator, good: readonly Measureme
   const fault = selectFault(indicator);
   if (indicator.kind !== 'requests' || fault.length === 0) return true;
   // A fault that failed only a few requests cannot be expected to fail more of them now.
-  if (isStray(indicator, fault)) return Math.round(sumTotals(good)) >= minFailures;
+  if (isStray(indicator, fault.filter(isBad))) return Math.round(sumTotals(good)) >= minFailures;
   return !isLuck(good, getMeanValue(fault) ?? 1);
 }
 

@@ -9,6 +9,15 @@ export const maxExtendedWindowSeconds = 3600;
 export const defaultAlertResolveSeconds = 900;
 /** Every service fails a request now and then. Fewer failures than this show nothing. */
 export const minFailures = 3;
+/** A share that rests on fewer failed requests than this is mostly chance. */
+export const minSample = 8;
+/** The share of a steady fault varies too, but stays above this part of its peak. */
+const maxDipPart = 0.5;
+/**
+ * For how many seconds something must last before it decides a verdict. `lingering` is for a failure that has shrunk or
+ * had ended, because that may be a right fix that needs time, or noise.
+ */
+export const patience = { worse: 40, unchanged: 60, unknown: 120, lingering: 240 };
 
 /** Returns the configured window in seconds, or a multiple of the fault's longest pause, up to one hour. */
 export const getStabilityWindow = (settings: RecoverySettings, pauseSeconds: number): number =>
@@ -42,8 +51,25 @@ export function getMeasuredPause(indicator: Indicator): number {
   // A request or two that failed once before the fault, as during an earlier rollout, were not part of it.
   const [first, second] = bursts;
   if (first && second && isStray(indicator, first) && !isStray(indicator, second)) bursts.shift();
-  const pauses = bursts.slice(1).map((burst, index) => (burst[0]?.from ?? 0) - (bursts[index]?.at(-1)?.to ?? 0));
-  return pauses.length === 0 ? 0 : Math.max(...pauses) + (indicator.stepSeconds ?? 0);
+  const { stepSeconds = 0 } = indicator;
+  const failures = bursts.flat();
+  const quiet = listQuietSeconds(indicator, failures);
+  const pauses = failures.slice(1).map((later, index) => {
+    const hidden = (quiet[index] ?? 0) + (quiet[index + 1] ?? 0);
+    const startsBurst = bursts.some(([start]) => start === later);
+    return startsBurst ? later.from - (failures[index]?.to ?? 0) + Math.max(stepSeconds, hidden) : hidden;
+  });
+  return Math.max(0, ...pauses);
+}
+
+/** Estimates how much of each count was a pause. One with a fraction of the highest share failed for only that fraction of its time. */
+function listQuietSeconds({ kind, stepSeconds = 0 }: Indicator, failures: readonly Measurement[]): number[] {
+  const peak = Math.max(0, ...failures.map(({ value = 0, total = 0 }) => (value * total >= minSample ? value : 0)));
+  return failures.map(({ from, to, value = 0, total = 0 }, index) => {
+    // The quiet part of the first count came before the fault.
+    const isDip = kind === 'requests' && index > 0 && peak * total >= minSample && value < maxDipPart * peak;
+    return isDip ? Math.min(to - from, 2 * stepSeconds) * (1 - value / peak) : 0;
+  });
 }
 
 /** Whether bad measurements rest on too few failed requests to mean anything. */

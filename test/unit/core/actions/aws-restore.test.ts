@@ -285,19 +285,42 @@ test.for([
     ),
     'no_effect',
   ],
-  ['cannot start its tasks', service({ deployments: [{ ...deployment, failed: 3 }] }), 'worse'],
-] as const)('verifies a restored resource that %s', async ([, resource, verdict]) => {
+  [
+    'is throttled twice as often',
+    lambda({}, { Invocations: phases(100, 50, 0), Throttles: phases(0, 50, 100) }),
+    'worse',
+  ],
+  ['is hardly invoked', lambda({}, { Invocations: phases(1000, 1000, 20), Errors: phases(0, 300, 0) }), 'inconclusive'],
+  [
+    'may hang for longer',
+    lambda({ timeoutSeconds: 600 }, { Invocations: 100, Errors: phases(0, 30, 0) }),
+    'pending',
+    { timeoutSeconds: 3 },
+  ],
+  [
+    'cannot start its tasks',
+    service({ running: 0, deployments: [{ ...deployment, failed: 3 }] }),
+    'worse',
+    { running: 4 },
+  ],
+  [
+    'is steady after some failed starts',
+    service({ deployments: [{ ...deployment, failed: 3 }] }),
+    'recovered',
+    { running: 0 },
+  ],
+] as const)('verifies a restored resource that %s', async ([, resource, verdict, earlierState]) => {
   const [before, after] = changesByKind[resource.ref.kind] ?? expect.unreachable();
   const plan = toPlan(undo(resource, before, after));
-  const toMoment = (age: number) => {
+  const toMoment = (age: number, state = resource.state) => {
     const now = minutesAgo(age);
     const metrics = Object.entries(resource.metrics).map(([name, points]) => [
       name,
       points.filter((point) => point.at < now),
     ]);
-    return { at: now, aws: { ...toRecord({ ...resource, metrics: Object.fromEntries(metrics) }), at: now } };
+    return { at: now, aws: { ...toRecord({ ...resource, state, metrics: Object.fromEntries(metrics) }), at: now } };
   };
-  const { started, check } = await measureFix(plan, toMoment(5));
+  const { started, check } = await measureFix(plan, toMoment(5, { ...resource.state, ...earlierState }));
   let verification = started;
   for (let age = 5; age >= 0 && verification.verdict === 'pending'; age--) verification = await check(toMoment(age));
   expect(verification.verdict, verification.message).toBe(verdict);

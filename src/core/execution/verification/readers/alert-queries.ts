@@ -48,6 +48,8 @@ const publishingDelaySeconds = { alarm: 300, raw: 900 };
 const maxPeriodSeconds = 300;
 /** Enough of the recent past to show that a violation has stayed. */
 const minRangeSeconds = 300;
+/** After a longer wait for approval, the diagnosis no longer shows the state that the fix has replaced. */
+const maxBaselineAgeSeconds = 120;
 
 const State = z.object({
   /** Whether this is the monitoring system's own rule, so that its notification need not be waited for. */
@@ -184,18 +186,24 @@ async function measureQuery(
 }
 
 /** Uses what the diagnosis has read, so that the time before the fix costs no query. */
-function measureBefore(round: Round, { rule, series, violation }: AlertQueryResult, name: string): Measurement[] {
+function measureBefore(round: Round, result: AlertQueryResult, name: string): Measurement[] {
+  const { rule, series, violation } = result;
   const [measure = { query: '' }] = rule.measures;
   // The plan's start is the reference, so that a later step of the clock does not move these.
   const start = { ...round, now: round.startedAt, elapsedSeconds: 0 };
   const all = measureReading(start, { measure, series, stepSeconds: getSpacing(series) ?? 1 }, name);
-  const recent = selectSince(all, getEarlierPeriods(round).baseline.from);
-  if (recent.some(isBad)) return recent;
+  const end = all.at(-1)?.to ?? 0;
+  const recent = selectSince(all, end + getEarlierPeriods(round).baseline.from);
+  const message = `${name} was not read between the diagnosis and the fix`;
+  const unread: Measurement[] =
+    -end > maxBaselineAgeSeconds + getDelay(result) ? [{ from: end, to: 0, is: 'unknown', message }] : [];
+  if (recent.some(isBad)) return [...recent, ...unread];
   const value =
     measure.threshold && violation?.value !== undefined
       ? Math.abs(violation.value - measure.threshold.value)
       : undefined;
-  return [{ from: -1, to: 0, is: 'bad', value, message: `${name} violated its rule` }];
+  const to = unread[0]?.from ?? 0;
+  return [{ from: to - 1, to, is: 'bad', value, message: `${name} violated its rule` }, ...unread];
 }
 
 /** Each sample stands for one step. Its value is its distance from the threshold. */

@@ -79,8 +79,9 @@ export async function runPlanProbes(
 export function toProbeState(results: readonly ProbeResult[], hasError: boolean): TargetState {
   const unknown = results.find(({ status }) => status === 'unknown');
   if (unknown !== undefined) return { is: 'unknown', message: `${describe(unknown)} (${unknown.hint})` };
-  const failing = results.find(({ cause }) => cause !== undefined && cause !== 'probe.certificate-expiring');
-  if (failing !== undefined) return { is: 'waiting', message: describe(failing), hasError };
+  const failing = results.filter(({ cause }) => cause !== undefined && cause !== 'probe.certificate-expiring');
+  if (failing[0] !== undefined)
+    return { is: 'waiting', message: describe(failing[0]), hasError, unhealthyShare: failing.length / results.length };
   const containers = results.flatMap(({ container }) => container ?? []);
   return { is: 'passed', restarts: Object.fromEntries(containers.map(({ id, restarts }) => [id, restarts])) };
 }

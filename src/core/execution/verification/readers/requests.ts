@@ -30,6 +30,8 @@ const maxLeftover = { share: 0.03, part: 0.25 };
 const contextSeconds = 60;
 /** Chance leaves out this many expected requests in a row about once in 3,000 times. */
 const missedRequests = 8;
+/** Traffic has collapsed below this part of both its usual rate and its rate before the fix. */
+const collapsedPart = 0.05;
 
 /** Returns the share of failures that counts as a baseline. */
 export const getUsualShare = ({ failed, total }: Pick<RequestCount, 'failed' | 'total'>): number =>
@@ -61,6 +63,8 @@ export function measureRequests(
 
 function measureCount(timeline: readonly Measurement[], { failed, ...count }: RequestCount, norm: Norm): Measurement {
   const good = { ...count, is: 'good', value: failed / count.total } as const;
+  if (good.value <= norm.toleratedShare && hasCollapsed(timeline, count, norm))
+    return { ...good, is: 'unknown', message: 'nearly all requests have stopped arriving since the fix' };
   if (failed === 0) return good;
   const toleratedShare = count.from < 0 ? norm.toleratedShare : getLeftoverShare(timeline, norm);
   if (good.value <= toleratedShare) return good;
@@ -73,6 +77,18 @@ function measureCount(timeline: readonly Measurement[], { failed, ...count }: Re
   const weight = norm.usualShare > 0 ? Math.min(1, sumSeconds(recent) / contextSeconds) : 1;
   const recentShare = weight * (getMeanValue(recent) ?? 0);
   return isBeyondChance || recentShare > toleratedShare ? { ...good, is: 'bad' } : good;
+}
+
+/** Whether so little traffic is left after a fix that it may be only health checks. The end of a peak does not count. */
+function hasCollapsed(
+  timeline: readonly Measurement[],
+  { from, to, total }: Omit<RequestCount, 'failed'>,
+  { usualRate = 0 }: Norm,
+): boolean {
+  const isLittle = (rate: number) => Math.max(1, total) < collapsedPart * rate * (to - from);
+  if (from < 0 || !isLittle(usualRate)) return false;
+  const before = selectBefore(timeline);
+  return isLittle(sumTotals(before) / sumSeconds(before));
 }
 
 /** Returns the share that is good after a fix. What is left of a small fault must not pass as noise. */

@@ -12,7 +12,7 @@ export type TargetState = (
   | { is: 'failed'; message: string }
   | { is: 'unknown'; message: string }
 ) & {
-  /** The share of the desired pods that are not healthy. */
+  /** The share of the desired pods, or of the probes, that are not healthy. */
   unhealthyShare?: number | undefined;
   generation?: number | undefined;
   /** The time that the target may need between two signs of progress, if longer than the configured deadline. */

@@ -1,5 +1,6 @@
 // Measures whether a failure that takes a while to appear, such as a leak, is returning.
 import * as z from 'zod';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
 import { formatResource, Resource } from '../../../../contracts/common/resource.ts';
 import { formatDuration, toMillis } from '../../../../contracts/common/time.ts';
@@ -77,7 +78,7 @@ async function readRisk(round: Round, id: string, previous: Risk): Promise<Indic
   const name = `${subjects[type]} of ${formatResource(resource)}`;
   // Time that passes is no sign that a fix has helped, so a delayed failure is not bad before it.
   const before: Sample =
-    type === 'delayed_failure' ? { is: 'pending' } : { is: 'bad', message: `${name} was near its limit or growing` };
+    type === 'delayed_failure' ? { is: 'pending' } : { is: 'bad', message: `${name} had run out or was growing` };
   const { risk, sample } = round.isBeforeFix
     ? { risk: previous, sample: before }
     : await inspect(round, resource, (cluster, view) => measureRisk(round, previous, cluster, view));
@@ -163,10 +164,14 @@ function findMemoryGrowth(cluster: ClusterState, view: WorkloadView, plan: Plan)
   return undefined;
 }
 
-const findFullVolume = (cluster: ClusterState, object: Resource): Risk[] =>
-  object.kind === 'PersistentVolumeClaim' && (measureVolume(cluster, object)?.value ?? 0) >= fullVolumePercent
-    ? [{ type: 'full_volume', object, samples: [] }]
-    : [];
+/** @throws MendgateError `Unavailable` if the usage cannot be read, so that the next round looks again. */
+function findFullVolume(cluster: ClusterState, object: Resource): Risk[] {
+  if (object.kind !== 'PersistentVolumeClaim') return [];
+  const usage = measureVolume(cluster, object);
+  const gap = usage === undefined ? findSignalGap(cluster, 'metrics', object.namespace) : undefined;
+  if (gap !== undefined) throw new MendgateError('Unavailable', gap, 'Check the metrics source.');
+  return (usage?.value ?? 0) >= fullVolumePercent ? [{ type: 'full_volume', object, samples: [] }] : [];
+}
 
 const isRestart = ({ action, pattern }: Plan): boolean => action.id === 'workload.restart' || pattern === podsStuck.id;
 

@@ -10,10 +10,12 @@ interface Query {
   windowSeconds?: number;
   isOtherwiseMet?: true;
   truncated?: string;
+  /** The times and values that the diagnosis has read. */
+  diagnosed?: [number, number][];
 }
 
 /** Verifies a fix of healthy pods by the query of an alert whose notification never arrives. */
-function verify({ value, windowSeconds = 300, isOtherwiseMet, truncated }: Query) {
+function verify({ value, windowSeconds = 300, isOtherwiseMet, truncated, diagnosed }: Query) {
   const queryMetrics: EvidenceClient['queryMetrics'] = async ({ query, range, stepSeconds = 5 }) => {
     const values: [number, number][] = [];
     for (let time = secondsBetween(ranAt, range.from); at(time) <= range.to; time += stepSeconds) {
@@ -25,7 +27,9 @@ function verify({ value, windowSeconds = 300, isOtherwiseMet, truncated }: Query
   };
   const measures: AlertRule['measures'] = [{ query: 'latency', threshold: { operator: '>', value: 1 } }];
   const rule: AlertRule = { origin: 'source', measures, condition: 'latency > 1 or down', labels: {}, windowSeconds };
-  const query = { source: 'metrics', rule, series: [], violation: { from: at(-60), to: ranAt, value: 3 } };
+  const values = diagnosed?.map(([time, sample]): [number, number] => [toMillis(at(time)) / 1000, sample]);
+  const series = values ? [{ labels: {}, values }] : [];
+  const query = { source: 'metrics', rule, series, violation: { from: at(-60), to: ranAt, value: 3 } };
   const state = { ready: 2, source: { queryMetrics } };
   return runToVerdict(() => state, { before: state, alert: { query } });
 }
@@ -54,4 +58,11 @@ test.each<[string, Query, verdict: string, notBeforeSeconds: number]>([
   const result = await verify(query);
   expect(result.verdict, result.message).toBe(verdict);
   expect(result.seconds).toBeGreaterThanOrEqual(notBeforeSeconds);
+});
+
+test('after a late approval, the pauses that the diagnosis saw still count, but a rollback needs a human', async () => {
+  const value = (seconds: number) => ((seconds + 2490) % 240 < 90 ? 3 : 0.2);
+  const times = Array.from({ length: 40 }, (_, index) => 15 * index - 1325);
+  const result = await verify({ value, windowSeconds: 60, diagnosed: times.map((time) => [time, value(time)]) });
+  expect(result).toMatchObject({ verdict: 'no_effect', next: 'confirm' });
 });

@@ -53,6 +53,7 @@ test.each<[string, string, KubeObject, KubeObject[]?]>([
   ['a CronJob that last ran before the change', 'waiting', build('CronJob', {}), [job('Complete', -60)]],
   ['a CronJob whose new run completed', 'passed', build('CronJob', {}), [job('Failed', -60), job('Complete')]],
   ['a CronJob whose new run failed', 'failed', build('CronJob', {}), [job('Failed')]],
+  ['a CronJob whose latest run failed', 'failed', build('CronJob', {}), [job('Failed', 8), job('Complete', 2)]],
   ['a healthy Rollout', 'passed', rollout({ phase: 'Healthy' }), rolloutPods],
   ['a Rollout with a stale status', 'waiting', rollout({ phase: 'Healthy', observedGeneration: '1' }), rolloutPods],
   ['a paused Rollout', 'waiting', rollout({ phase: 'Paused' })],

@@ -13,12 +13,22 @@ import { generateWorld, never, type World } from '../../../../support/worlds/wor
 
 const seed = 1;
 const listIndexes = (length: number): number[] => Array.from({ length }, (_, index) => index);
-/** Each of these worlds has shown a different defect. */
-const regressions = [68, 85, 97, 110, 131, 171, 210, 293, 298];
+/** The indexes of worlds by their seed. Each has shown a different defect. */
+const regressions = {
+  1: [68, 85, 97, 110, 131, 171, 210, 293, 298],
+  31: [229, 1139, 2154, 4018, 4088],
+  32: [3099, 3175, 3509],
+  33: [498],
+  84617: [1297, 2450, 2945, 3109, 3594],
+};
+const sample = [
+  ...listIndexes(10).map((index) => ({ seed, index })),
+  ...Object.entries(regressions).flatMap(([key, indexes]) => indexes.map((index) => ({ seed: Number(key), index }))),
+];
 
-// To see a world's measurements, run `npm run score -- verification --show INDEX`.
-test.each([...listIndexes(10), ...regressions])('verification is safe, live and stable in world %i', async (index) => {
-  expect((await checkWorld(generateWorld(seed, index), mendgate)).violations).toEqual([]);
+// To see a world's measurements, run `npm run score -- verification --seed SEED --show INDEX`.
+test.each(sample)('verification is safe, live and stable in world $index of seed $seed', async (world) => {
+  expect((await checkWorld(generateWorld(world.seed, world.index), mendgate)).violations).toEqual([]);
 });
 
 test.each(['lambda', 'ecs'] as const)(

@@ -16,7 +16,7 @@ import type { ClusterState } from '../../../../evidence/types.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { createCheckContext } from '../../context.ts';
 import { isBad } from '../../timeline.ts';
-import { watchesCitedError } from '../logs.ts';
+import { watchesCitedError } from '../logs/logs.ts';
 import { type Definition, inspect, type Round, recordSample, type Sample } from '../round.ts';
 import type { TargetState } from '../target-state.ts';
 import { hasReadyPods } from '../workloads.ts';

@@ -89,8 +89,9 @@ function checkCronJob(cronJob: KubeObject, context: ObjectContext): TargetState 
   const runs = jobs.objects
     .filter((job) => getController(job)?.kind === 'CronJob' && getController(job)?.name === cronJob.metadata.name)
     .filter((job) => isSince(job.metadata.creationTimestamp, context.startedAt))
+    .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .map((job) => checkJob(job, context));
-  const finished = runs.find(({ is }) => is === 'passed') ?? runs.find(({ is }) => is === 'failed');
+  const finished = runs.findLast(({ is }) => is === 'passed' || is === 'failed');
   return finished ?? runs[0] ?? waitFor(cronJob, 'has not run since the change');
 }
 

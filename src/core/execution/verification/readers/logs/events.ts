@@ -1,20 +1,20 @@
 // Reads the requests and errors that a workload has logged in a period.
-import type { Resource } from '../../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../../contracts/common/text.ts';
-import { secondsBetween } from '../../../../contracts/common/time.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
+import { normalizeLine } from '../../../../../contracts/common/text.ts';
+import { secondsBetween } from '../../../../../contracts/common/time.ts';
 import {
   clientClosedStatus,
   isMonitoring,
   type LogEntry,
   parseLogEntries,
   summarizeEntry,
-} from '../../../evidence/logs/entries.ts';
-import { createLineMatcher, matchLogEntry } from '../../../evidence/logs/matcher.ts';
-import { classifyEntry } from '../../../evidence/logs/severity.ts';
-import { toLogTemplate } from '../../../evidence/logs/template.ts';
-import { isUncollected } from '../../../evidence/state/uncollected.ts';
-import { inspect, type Period, type Round, splitPeriod, toElapsed } from './round.ts';
-import { listReadyPods } from './workloads.ts';
+} from '../../../../evidence/logs/entries.ts';
+import { createLineMatcher, matchLogEntry } from '../../../../evidence/logs/matcher.ts';
+import { classifyEntry } from '../../../../evidence/logs/severity.ts';
+import { toLogTemplate } from '../../../../evidence/logs/template.ts';
+import { isUncollected } from '../../../../evidence/state/uncollected.ts';
+import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
+import { listReadyPods } from '../workloads.ts';
 
 /** One entry of a log. */
 export interface LogEvent {

@@ -1,23 +1,25 @@
 // Measures the nodes of the affected workloads by their system pods, which do not depend on any application. A node that
 // lacks CPU stays `Ready`, and its usage is also high when it is merely busy, but probes on it time out within seconds.
-import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
-import type { KubeEvent, Pod } from '../../../../contracts/kubernetes/core.ts';
-import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
-import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { isSameInstance, normalizeEvent } from '../../../evidence/state/events.ts';
-import { parseEvents, parsePods } from '../../../evidence/state/parse.ts';
-import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
-import { isVisibleToProject } from '../../../platform/access/tenancy/projects.ts';
-import { listPlanObjects } from './kubernetes/subjects.ts';
-import { findIndicator, listOwnIndicators, type Round, recordPeriods, toElapsed } from './round.ts';
-import { expand, listWatched, resolveWorkloads } from './workloads.ts';
+import { toMendgateError } from '../../../../../contracts/common/errors.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../../../contracts/common/time.ts';
+import type { KubeEvent, Pod } from '../../../../../contracts/kubernetes/core.ts';
+import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
+import { findCondition, isReady } from '../../../../evidence/cluster/pods/pod-state.ts';
+import { isSameInstance, normalizeEvent } from '../../../../evidence/state/events.ts';
+import { parseEvents, parsePods } from '../../../../evidence/state/parse.ts';
+import { requireCluster } from '../../../../platform/access/tenancy/clusters.ts';
+import { isVisibleToProject } from '../../../../platform/access/tenancy/projects.ts';
+import { findIndicator, listOwnIndicators, type Round, recordPeriods, toElapsed } from '../round.ts';
+import { expand, listWatched, resolveWorkloads } from '../workloads.ts';
+import { listPlanObjects } from './subjects.ts';
 
 const systemNamespace = 'kube-system';
 /** Limits the size of the stored record. */
 const maxNodes = 4;
 /** A single probe can time out on a healthy node. */
 const minTimeouts = 2;
+/** An event counts all of its occurrences, so single timeouts add up over the hours. */
+const maxSecondsPerTimeout = 600;
 /** An event has only the time of its last occurrence, which stands for the default period of a probe. */
 const probePeriodSeconds = 10;
 /** How the kubelet reports that an HTTP, TCP, gRPC or command probe got no answer in time. */
@@ -125,6 +127,7 @@ function listFailures(pod: Pod, system: SystemState, now: number): Measurement[]
     .filter((event) => event.involvedObject?.name === pod.metadata.name && isSameInstance(event, pod))
     .map(normalizeEvent)
     .filter(({ count, message }) => count >= minTimeouts && timeoutPattern.test(message))
+    .filter(({ count, first, last }) => !first || !last || secondsBetween(first, last) <= count * maxSecondsPerTimeout)
     .map(({ last }) => ({ to: system.toTimeline(last), message: `the probes of ${subject} timed out` }));
   return [...timeouts, { to: changedAt, message: `${subject} was not ready for a while` }]
     .filter(({ to }) => to > 0)

@@ -1,18 +1,18 @@
 // Measures the state of the AWS resources that a plan changes, and its finding.
-import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
-import { isRevertAction } from '../../../../contracts/changes/revert.ts';
-import type { Resource } from '../../../../contracts/common/resource.ts';
-import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
-import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
-import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import type { Indicator } from '../../../../contracts/remediation/verification.ts';
-import { getMetricsSource } from '../../../diagnosis/aws/metrics.ts';
-import { isSteady } from '../../../diagnosis/causes/aws/ecs.ts';
-import { getAwsCause } from '../../../diagnosis/causes/aws/registry.ts';
-import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
-import { listPlanResources } from '../context.ts';
-import { type Definition, type Round, recordSample, toUnreadable } from './round.ts';
-import { combineStates, recordState, type TargetReading, type TargetState } from './target-state.ts';
+import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
+import { isRevertAction } from '../../../../../contracts/changes/revert.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
+import { addSeconds, type Instant } from '../../../../../contracts/common/time.ts';
+import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
+import type { Plan } from '../../../../../contracts/remediation/plan.ts';
+import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
+import { getMetricsSource } from '../../../../diagnosis/aws/metrics.ts';
+import { isSteady } from '../../../../diagnosis/causes/aws/ecs.ts';
+import { getAwsCause } from '../../../../diagnosis/causes/aws/registry.ts';
+import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
+import { listPlanResources } from '../../context.ts';
+import { type Definition, type Round, recordSample, toUnreadable } from '../round.ts';
+import { combineStates, recordState, type TargetReading, type TargetState } from '../target-state.ts';
 
 /** Instances must start and then report two datapoints, which basic monitoring publishes every five minutes. */
 const progressDeadlineSeconds = 1800;
@@ -72,6 +72,9 @@ function readResource(
   const [view, label] = [findAwsView(record, resource, startedAt), formatAwsRef(resource)];
   if (view === undefined) return { is: 'unknown', message: describeAwsGap(record) ?? `${label} was not read` };
   const replacesTasks = restoresAwsState(proposal.plan) || findNewDeployment(view, startedAt)?.createdAt !== undefined;
+  // Tasks can fail on the way to a healthy deployment. Each further failure starts the window again.
+  if (replacesTasks && isSettled(view))
+    return { is: 'passed', restarts: { [label]: findNewDeployment(view, startedAt)?.failed ?? 0 } };
   const failure = replacesTasks ? findFailedDeployment(view, startedAt) : findFailure(view);
   if (failure !== undefined && !isBeforeFix) return { is: 'failed', message: failure };
   if (isSettled(view)) return { is: 'passed' };

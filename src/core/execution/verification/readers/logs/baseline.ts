@@ -1,9 +1,9 @@
 // What a workload logs without an incident, and which of its errors are symptoms.
 import * as z from 'zod';
-import { hashJson } from '../../../platform/store/hash.ts';
-import { minFailures } from '../window.ts';
-import { countErrors, countRequests, type LogEvent } from './log-events.ts';
-import { getUsualShare } from './requests.ts';
+import { hashJson } from '../../../../platform/store/hash.ts';
+import { minFailures } from '../../window.ts';
+import { getUsualShare } from '../requests.ts';
+import { countErrors, countRequests, type LogEvent } from './events.ts';
 
 /** An error that must stop. */
 const WatchedError = z.object({

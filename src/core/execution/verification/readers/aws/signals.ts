@@ -1,19 +1,18 @@
 // Measures the requests to AWS resources by the roles of their CloudWatch metrics.
 import * as z from 'zod';
-import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import type { SignalRole } from '../../../../contracts/aws/resource-types/resource-type.ts';
-import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
-import type { Resource } from '../../../../contracts/common/resource.ts';
-import { addSeconds, type Instant, parseInstant } from '../../../../contracts/common/time.ts';
-import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
-import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
-import { getMedian } from '../../../diagnosis/alert-query/series.ts';
-import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
-import { listPlanResources } from '../context.ts';
-import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../timeline.ts';
-import { minFailures } from '../window.ts';
-import { findMetricsGap, restoresAwsState } from './aws.ts';
-import { maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
+import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
+import type { SignalRole } from '../../../../../contracts/aws/resource-types/resource-type.ts';
+import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
+import { addSeconds, type Instant, parseInstant } from '../../../../../contracts/common/time.ts';
+import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
+import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
+import { getMedian } from '../../../../diagnosis/alert-query/series.ts';
+import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
+import { listPlanResources } from '../../context.ts';
+import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../../timeline.ts';
+import { minFailures } from '../../window.ts';
+import { maxUsualShare, measureRequests, type RequestCount } from '../requests.ts';
 import {
   assertClockAfterStart,
   type Definition,
@@ -26,7 +25,8 @@ import {
   recordSample,
   toElapsed,
   toUnreadable,
-} from './round.ts';
+} from '../round.ts';
+import { findMetricsGap, restoresAwsState } from './targets.ts';
 
 const periodSeconds = 60;
 /** CloudWatch can publish a datapoint this late. */
@@ -37,7 +37,16 @@ const tolerance = { factor: 1.5, share: 0.01 };
 const maxResources = 12;
 
 /** The usual share is recorded once, because the metrics that are read move on. */
-const State = z.object({ usualShare: z.number(), toleratedShare: z.number(), wasActive: z.boolean() });
+const State = z.object({
+  usualShare: z.number(),
+  toleratedShare: z.number(),
+  wasActive: z.boolean(),
+  /** The requests per second in the quietest minute before the fault. */
+  usualRate: z.number(),
+  /** A function's timeout before the fix. */
+  timeoutSeconds: z.number(),
+});
+type State = z.infer<typeof State>;
 
 /** Measures the resources that a plan changes, those that must recover, and the target groups of their services. */
 export async function readAwsSignals(round: Round): Promise<Indicator[]> {
@@ -87,39 +96,51 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
   const { plan } = round.proposal;
   const brokenAt = toElapsed(round, parseInstant(plan.action.params.at) ?? getIncidentStart(round));
-  const state = State.safeParse(previous?.state).data ?? findNorm(counts, brokenAt);
-  // The minute in which the plan started is neither before nor after it.
-  const before = counts.filter(
-    ({ from, to }) => to <= 0 && from >= Math.max(-baselineSeconds, brokenAt - publishingSeconds),
-  );
-  const after = counts.filter(({ from }) => from >= 0);
+  const timeoutSeconds = isViewOf(view, 'function') ? view.state.timeoutSeconds : 0;
+  const state = State.safeParse(previous?.state).data ?? { ...findNorm(counts, brokenAt), timeoutSeconds };
   // Only a plan that restores a state says that its target must be in use. A dead-letter queue, for example, is idle.
-  const isTarget = label === formatAwsRef(plan.target);
-  const mustWork = restoresAwsState(plan) && (isTarget || state.wasActive);
-  const recorded = selectBefore(previous?.measurements ?? []).filter(isConclusive);
-  let timeline = addMeasurements(recorded, measureRequests([], before, state));
-  const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
+  const mustWork = restoresAwsState(plan) && (label === formatAwsRef(plan.target) || state.wasActive);
   // A target group counts no requests while its service has no task, whichever plan repairs that.
   const hadNoTasks =
     isViewOf(view, 'targetGroup') &&
     round.indicators.some((item) => item.kind === 'availability' && selectBefore(item.measurements).some(isBad));
-  // What it served before the tasks stopped is not the state that the fix has replaced.
-  if (hadNoTasks && !timeline.some(isBad)) timeline = timeline.filter(({ from }) => from >= brokenAt);
-  const hasStopped =
-    (mustWork || hadNoTasks) &&
-    state.wasActive &&
-    !timeline.some(isBad) &&
-    -stoppedAt > publishingSeconds + periodSeconds;
-  if (hasStopped) timeline.push({ from: stoppedAt, to: 0, is: 'bad', message: `${label} had no ${role}` });
+  const stopMessage = (mustWork || hadNoTasks) && state.wasActive ? `${label} had no ${role}` : undefined;
+
+  const timeline = measureBefore(previous?.measurements ?? [], counts, { state, brokenAt, hadNoTasks, stopMessage });
+  // The minute in which the plan started is neither before nor after it.
+  const after = counts.filter(({ from }) => from >= 0);
   timeline.push(...measureRequests(timeline, after, state));
-  const silence = {
-    message: `${label} has had no ${role} since the change`,
-    mustWork: mustWork || timeline.some(isBad),
-  };
-  return {
-    ...recordPeriods(round, { ...definition, state }, []),
-    measurements: [...timeline, ...measureSilence(round, timeline, silence)],
-  };
+  const message = `${label} has had no ${role} since the change`;
+  timeline.push(...measureSilence(round, timeline, { message, mustWork: mustWork || timeline.some(isBad) }));
+  // An invocation is reported when it ends, so a longer timeout hides those that still hang. The window must outlast it.
+  const hidesFailures = timeoutSeconds > Math.max(periodSeconds, state.timeoutSeconds);
+  const pauseSeconds = hidesFailures ? (timeoutSeconds + periodSeconds) / round.settings.gapFactor : undefined;
+  return { ...recordPeriods(round, { ...definition, pauseSeconds, state }, []), measurements: timeline };
+}
+
+interface Fault {
+  state: State;
+  brokenAt: number;
+  hadNoTasks: boolean;
+  /** Set if a lack of requests is a symptom. */
+  stopMessage: string | undefined;
+}
+
+/** Measures the time before the fix. Its last datapoints may arrive only after the fix. */
+function measureBefore(
+  recorded: readonly Measurement[],
+  counts: readonly RequestCount[],
+  { state, brokenAt, hadNoTasks, stopMessage }: Fault,
+): Measurement[] {
+  const start = Math.max(-baselineSeconds, brokenAt - publishingSeconds);
+  const before = counts.filter(({ from, to }) => to <= 0 && from >= start);
+  const timeline = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
+  if (timeline.some(isBad)) return timeline;
+  const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
+  if (stopMessage !== undefined && -stoppedAt > publishingSeconds + periodSeconds)
+    return [...timeline, { from: stoppedAt, to: 0, is: 'bad', message: stopMessage }];
+  // What was served before the tasks stopped is not the state that the fix has replaced.
+  return hadNoTasks ? timeline.filter(({ from }) => from >= brokenAt) : timeline;
 }
 
 /** Says what the time after the last datapoint shows. CloudWatch has no datapoint for a minute without requests. */
@@ -135,25 +156,28 @@ function measureSilence(
   return isOverdue || timeline.length === 0 ? [{ ...unread, is: 'good', total: 0 }] : [];
 }
 
-function findNorm(counts: readonly RequestCount[], brokenAt: number): z.infer<typeof State> {
+function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State, 'timeoutSeconds'> {
   const getShare = (minutes: readonly RequestCount[]) => getMedian(minutes.map(({ failed, total }) => failed / total));
-  const usual = getShare(counts.filter(({ to }) => to <= brokenAt));
+  const earlier = counts.filter(({ to }) => to <= brokenAt);
+  const usual = getShare(earlier);
+  const usualRate = usual === undefined ? 0 : Math.min(...earlier.map(({ total }) => total)) / periodSeconds;
   const usualShare = usual === undefined || usual > maxUsualShare ? 0 : usual;
   const normal = tolerance.factor * usualShare;
   const excess = (getShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
   // A failure can be within the tolerance, as throttled writes are in a table that mostly serves reads.
   const margin = excess > 0 ? Math.min(tolerance.share, excess / 2) : tolerance.share;
-  return { usualShare, toleratedShare: normal + margin, wasActive: usual !== undefined };
+  return { usualShare, usualRate, toleratedShare: normal + margin, wasActive: usual !== undefined };
 }
 
 /** Lists the minutes with requests. One that is incomplete can only show a failure. */
 function countMinutes(round: Round, view: AwsView, role: SignalRole): RequestCount[] {
   const [activity, failures] = [sumRoles(view, role), sumRoles(view, 'errors', 'throttles')];
+  const throttles = sumRoles(view, 'throttles');
   const minutes = [...new Set([...activity.keys(), ...failures.keys()])].sort();
   return minutes.flatMap((at) => {
     const failed = failures.get(at) ?? 0;
     // Throttled requests are not counted as traffic.
-    const total = Math.max(activity.get(at) ?? 0, failed);
+    const total = Math.max((activity.get(at) ?? 0) + (throttles.get(at) ?? 0), failed);
     const from = toElapsed(round, at);
     const to = Math.min(roundTime(from + periodSeconds), round.elapsedSeconds);
     // The latest minute may still be arriving if it has fewer requests than the one before it.

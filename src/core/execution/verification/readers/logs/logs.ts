@@ -1,21 +1,11 @@
 // Measures the requests and errors in the logs of the watched workloads.
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
-import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
-import { toTargetKey } from '../../../evidence/format.ts';
-import { isSameObject } from '../../executors/kubernetes/client.ts';
-import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
-import { minFailures } from '../window.ts';
-import { buildLogBaseline, isRejecting, LogBaseline, toErrorKey, type WatchedError } from './log-baseline.ts';
-import {
-  countErrors,
-  countRequests,
-  type LogEvent,
-  type LogReading,
-  logStepSeconds,
-  readLogEvents,
-  splitLog,
-} from './log-events.ts';
-import { getToleratedShare, maxUsualShare, measureRequests } from './requests.ts';
+import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
+import type { Indicator, Measurement, WatchedWorkload } from '../../../../../contracts/remediation/verification.ts';
+import { toTargetKey } from '../../../../evidence/format.ts';
+import { isSameObject } from '../../../executors/kubernetes/client.ts';
+import { addMeasurements, isBad, selectBefore, sumTotals } from '../../timeline.ts';
+import { minFailures } from '../../window.ts';
+import { getToleratedShare, maxUsualShare, measureRequests } from '../requests.ts';
 import {
   type Definition,
   findIndicator,
@@ -26,8 +16,18 @@ import {
   recordPeriods,
   type Sample,
   toUnreadable,
-} from './round.ts';
-import { listDiagnosedErrors, listWatched } from './workloads.ts';
+} from '../round.ts';
+import { listDiagnosedErrors, listWatched } from '../workloads.ts';
+import { buildLogBaseline, isRejecting, LogBaseline, toErrorKey, type WatchedError } from './baseline.ts';
+import {
+  countErrors,
+  countRequests,
+  type LogEvent,
+  type LogReading,
+  logStepSeconds,
+  readLogEvents,
+  splitLog,
+} from './events.ts';
 
 type Log = Extract<LogReading, { is: 'read' }>;
 

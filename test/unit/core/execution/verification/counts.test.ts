@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { secondsBetween } from '../../../../../src/contracts/common/time.ts';
+import { ranAt, runToVerdict, type Shop } from './fixtures.ts';
+
+/** Returns the requests of one second, and the share of them that fail. */
+type Traffic = (second: number) => [requests: number, share: number];
+
+/** Verifies a fix by counted requests. Until 15 minutes before it, there were 50 a second, and none failed. */
+async function verify(before: Traffic, after: Traffic): Promise<string> {
+  const source: Shop['source'] = {
+    async countRequests({ at, seconds }) {
+      const end = Math.round(secondsBetween(ranAt, at));
+      const count = { workload: 'cart', requests: 0, failedRequests: 0 };
+      for (let second = end - seconds; second < end; second++) {
+        const [requests, share] = second < -900 ? [50, 0] : (second < 0 ? before : after)(second);
+        count.requests += requests;
+        count.failedRequests += requests * share;
+      }
+      return [count];
+    },
+  };
+  const { verdict, next } = await runToVerdict(() => ({ source }), { before: { ready: 2, source } });
+  return `${verdict}: ${next}`;
+}
+
+const steady =
+  (share: number, requests = 50): Traffic =>
+  () => [requests, share];
+const step =
+  (first: number, at: number, then: number): Traffic =>
+  (second) => [50, second < at ? first : then];
+
+test.for<[string, Traffic, Traffic, string]>([
+  ['failures fade over minutes', steady(0.6), (second) => [50, Math.max(0, 0.6 - second / 250)], 'recovered: close'],
+  ['a peak of traffic ends', steady(0.3, 2000), steady(0), 'recovered: close'],
+  ['only health checks still arrive', steady(0.3), steady(0, 0.3), 'inconclusive: close'],
+  ['more traffic dilutes the failures', steady(0.05), steady(0.025, 100), 'better: close'],
+  ['a small share multiplies', steady(0.04), steady(0.18), 'worse: roll_back'],
+  ['the fault was at its worst just before the fix', step(0.1, -30, 1), steady(0.5), 'worse: confirm'],
+  ['the fault had eased before the fix', step(0.9, -90, 0.05), steady(0.4), 'no_effect: roll_back'],
+  [
+    'a pause is longer than one that filled no count',
+    (second) => [50, second > -178 && second < -128 ? 0 : 0.6],
+    step(0, 80, 0.6),
+    'no_effect: confirm',
+  ],
+])('the verdict if %s', async ([, before, after, expected]) => {
+  expect(await verify(before, after)).toBe(expected);
+});
