@@ -1,7 +1,7 @@
 // The worlds whose measurements are also those of a world with another right answer.
 
 import type { Rule } from './rules.ts';
-import { getRecoveryTime, keepsCrashing, listFailures, listPauses } from './truth.ts';
+import { getRecoveryTime, keepsCrashing, listFailures, listPauses, partialFactor } from './truth.ts';
 import { never, type World } from './world.ts';
 
 /** A class of worlds in which some rules cannot be required. All other rules still apply to them. */
@@ -96,6 +96,14 @@ export const ambiguities: readonly Ambiguity[] = [
       fix.effect === 'crashes' &&
       fix.isRestore &&
       (fix.strategy === 'RollingUpdate' || !countsRequestsAfterFix(world)),
+  },
+  {
+    reason: 'A partial fix leaves less than twice as many failures as the service always had, so they look like those.',
+    waives: ['false-recovery', 'effect-misjudged', 'depends-on-phase'],
+    applies: ({ fault, fix, usualShare }) =>
+      fix.effect === 'partial' &&
+      fault.pattern === 'intermittent' &&
+      (partialFactor * fault.share * fault.activeSeconds) / (fault.activeSeconds + fault.pauseSeconds) < 2 * usualShare,
   },
   {
     reason: 'A burst lasts for over a minute where nothing links a bystander to the service, so it looks like harm.',

@@ -64,7 +64,7 @@ function getWindow(world: World): number {
     const pauses = listPauses(listFailures(world, service, { from: fault.from, to: 0 }));
     const longest = Math.max(0, ...pauses, fault.pattern === 'intermittent' ? fault.pauseSeconds : 0);
     // A source shows a pause only to within its resolution.
-    const measured = longest > getResolution(world) ? longest + getResolution(world) : longest;
+    const measured = longest > getResolution(world) / 2 ? longest + getResolution(world) : longest;
     return Math.max(gapFactor * measured, (failuresToShowEnd * sum(pauses)) / Math.max(1, pauses.length));
   });
   return Math.ceil(Math.max(minWindowSeconds, ...windows));

@@ -16,7 +16,7 @@ export interface Request {
 }
 
 /** A partial fix leaves this part of the failures. */
-const partialFactor = 1 / 3;
+export const partialFactor = 1 / 3;
 const secondFaultShare = 0.2;
 const goldenRatio = (Math.sqrt(5) - 1) / 2;
 

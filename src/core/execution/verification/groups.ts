@@ -53,7 +53,10 @@ export function isFailing(trend: Trend, { rollout, hasBacklog }: RecoveryEvidenc
   if (change === 'worse') return badSeconds >= patience.worse;
   if (rollout.is === 'running' || hasBacklog) return false;
   if (change === 'reduced' || hasRelapsed) return badSeconds >= patience.lingering;
-  return badSeconds >= patience.unchanged;
+  // Without a baseline, an outage cannot be called worse, but it is as urgent.
+  const isUrgent =
+    trend.before === 'unknown' && indicator.kind === 'requests' && (after.at(-1)?.value ?? 0) >= outageShare;
+  return badSeconds >= (isUrgent ? patience.worse : patience.unchanged);
 }
 
 /** Whether anything speaks for the fix. Pods that are healthy only until they crash do not. */
