@@ -3,6 +3,7 @@ import type { Indicator, Measurement } from '../../../contracts/remediation/veri
 import {
   getMeanValue,
   isBad,
+  listRuns,
   selectBefore,
   selectLastRun,
   selectSince,
@@ -134,8 +135,12 @@ function describeFault(indicator: Indicator): RequestFault {
   const { mean = 0, peak = 1 } = getSize(fault) ?? {};
   const lastPause = sumSeconds(selectLastRun(fault, 'good'));
   const longestPause = Math.max(lastPause, getMeasuredPause(indicator) - stepSeconds);
-  // The fault begins with a burst, so its last pause must be completed to get whole cycles.
-  const meanShare = (mean * sumSeconds(fault)) / (sumSeconds(fault) + longestPause - lastPause);
+  // A period that begins with a burst has whole cycles once its last pause is completed.
+  const getCycleShare = (period: Timeline) =>
+    ((getMeanValue(period) ?? 0) * sumSeconds(period)) / (sumSeconds(period) + longestPause - lastPause);
+  // The first burst may have been cut short, as by the start of the measurements.
+  const starts = listRuns(fault, 'bad').slice(0, 2);
+  const meanShare = Math.max(...starts.map(([start]) => getCycleShare(selectSince(fault, start?.from ?? 0))));
   // The steps at both ends of a pause hide a part of it. Steps that all have the same share hide nothing.
   const hiddenPause = 2 * stepSeconds * (1 - mean / peak);
   return {
