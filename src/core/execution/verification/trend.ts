@@ -158,12 +158,15 @@ function selectPresentFailure(indicator: Indicator, timing: Timing): Measurement
   const { measurements, kind, lagSeconds = 0 } = indicator;
   const timeline = selectSince(measurements, timing.effectAt + lagSeconds);
   const bad = timeline.filter(isBad);
-  const share = Math.max(minRemainingShare, getMeanValue(selectFailure(timeline)) ?? 1);
+  const share = getMeanValue(selectFailure(timeline)) ?? 1;
   const isCounted = kind === 'requests' && sumTotals(bad) > 0 && !isStray(indicator, bad);
-  const isBreak = (from: number, to: number, seconds: number) =>
-    roundTime(to - from) >= seconds && !(isCounted && isLuck(selectSince(selectBefore(timeline, to), from), share));
+  function isBreak(from: number, to: number, seconds: number, minShare = 0): boolean {
+    if (roundTime(to - from) < seconds) return false;
+    return !isCounted || !isLuck(selectSince(selectBefore(timeline, to), from), Math.max(minShare, share));
+  }
   const last = bad.at(-1);
-  if (last === undefined || isBreak(last.to, timeline.at(-1)?.to ?? 0, timing.endedSeconds)) return [];
+  if (last === undefined || isBreak(last.to, timeline.at(-1)?.to ?? 0, timing.endedSeconds, minRemainingShare))
+    return [];
   const first = bad.findLast(
     ({ from }, index) => index === 0 || isBreak(bad[index - 1]?.to ?? from, from, timing.windowSeconds),
   );
