@@ -51,6 +51,8 @@ export const Indicator = z.strictObject({
   lagSeconds: z.number().optional(),
   /** By how much the resolution of its source can lengthen a failure or shorten a pause. */
   stepSeconds: z.number().optional(),
+  /** How late its source publishes. Its measurements end this long before the present. */
+  delaySeconds: z.number().optional(),
   /** The longest pause of the fault that is known from something other than these measurements. */
   pauseSeconds: z.number().optional(),
   /** What its reader must remember, such as the usual share of errors. No verdict depends on it. */

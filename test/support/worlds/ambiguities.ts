@@ -19,8 +19,11 @@ const countsRequests = ({ traffic, hasAccessLogs, metrics }: Sources): boolean =
 
 const countsRequestsAfterFix = (world: Sources): boolean => countsRequests(world) && world.traffic !== 'stops';
 
+/** Fewer failed requests than this can be chance. */
+const minVisibleFailures = 5;
+
 const showedFailures = (world: World): boolean =>
-  countsRequests(world) && listFailures(world, 'web', { from: world.fault.from, to: 0 }).length > 0;
+  countsRequests(world) && listFailures(world, 'web', { from: world.fault.from, to: 0 }).length >= minVisibleFailures;
 
 const hasRequestAlert = ({ alert, traffic }: World): boolean => alert?.watches === 'requests' && traffic !== 'stops';
 
@@ -45,8 +48,8 @@ export const ambiguities: readonly Ambiguity[] = [
     applies: (world) => !countsRequests(world) && !hasRequestAlert(world) && !keepsCrashing(world),
   },
   {
-    reason: 'No source showed the fault before the fix, so none can show that it has ended.',
-    waives: ['recovery-missed'],
+    reason: 'No source clearly showed the fault before the fix, so none can show that it has ended.',
+    waives: ['recovery-missed', 'depends-on-phase'],
     applies: (world) => !showedFailures(world) && !world.alert && world.fault.symptom === 'requests',
   },
   {
@@ -104,6 +107,12 @@ export const ambiguities: readonly Ambiguity[] = [
       fix.effect === 'partial' &&
       fault.pattern === 'intermittent' &&
       (partialFactor * fault.share * fault.activeSeconds) / (fault.activeSeconds + fault.pauseSeconds) < 2 * usualShare,
+  },
+  {
+    reason: 'A source loses the time of a burst for good, and with it the reason to ask before a right rollback.',
+    waives: ['depends-on-read'],
+    applies: ({ outage, burst }) =>
+      outage?.mode === 'empty' && burst !== undefined && outage.from < burst.to && burst.from < outage.to,
   },
   {
     reason: 'A burst lasts for over a minute where nothing links a bystander to the service, so it looks like harm.',

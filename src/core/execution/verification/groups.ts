@@ -2,10 +2,10 @@
 import { formatResource } from '../../../contracts/common/resource.ts';
 import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { showsDisturbance } from './controls.ts';
-import { getLatestShare } from './failure-size.ts';
+import { getLatestShare, selectFault } from './failure-size.ts';
 import { isBad, selectLastRun, sumTotals } from './timeline.ts';
 import { listTrends, type Trend } from './trend.ts';
-import { patience } from './window.ts';
+import { isStray, patience } from './window.ts';
 
 /** Pods that failed this share of their requests were of no use, so losing them makes nothing worse. */
 const outageShare = 0.9;
@@ -69,11 +69,12 @@ export function isHopeful({ indicator, change, hasRelapsed }: Trend, { rollout }
 /** Whether an indicator that is not failing has yet to show if the fix has changed it. */
 export function isUnsettled(trend: Trend, { rollout, elapsedSeconds }: RecoveryEvidence): boolean {
   const { indicator, change, hasRelapsed, after } = trend;
-  const { evidence, stepSeconds = 0 } = indicator;
-  const isDue = after.length === 0 && elapsedSeconds < (rollout.effectAt ?? 0) + stepSeconds;
+  const { evidence, stepSeconds = 0, delaySeconds = 0 } = indicator;
+  const isDue = after.length === 0 && elapsedSeconds < (rollout.effectAt ?? 0) + stepSeconds + delaySeconds;
   const mayBeWorse = evidence === 'direct' && (isDue || change === 'elevated' || change === 'worse');
-  const mayBeBetter =
-    (evidence !== 'weak' && change === 'paused') || (evidence === 'direct' && (hasRelapsed || change === 'undecided'));
+  const isUnclear =
+    hasRelapsed || change === 'undecided' || (change === 'reduced' && trend.badSeconds < patience.unchanged);
+  const mayBeBetter = (evidence !== 'weak' && change === 'paused') || (evidence === 'direct' && isUnclear);
   return mayBeWorse || (mayBeBetter && rollout.is === 'complete');
 }
 
@@ -93,14 +94,19 @@ export const isWorse = ({ indicator, change }: Trend, affected: readonly Trend[]
 const wasOutage = ({ indicator }: Trend): boolean =>
   indicator.kind === 'requests' && getLatestShare(indicator) >= outageShare;
 
-/** A process that hangs logs no error either, so an empty log proves nothing. */
-export const provesRecovery = ({ indicator, before, after }: Trend): boolean =>
-  before === 'bad' && (indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0);
+/** Stray failures end by themselves, and a process that hangs logs no error either, so neither proves anything. */
+export function provesRecovery({ indicator, before, after }: Trend): boolean {
+  if (before !== 'bad' || isStray(indicator, selectFault(indicator).filter(isBad))) return false;
+  return indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0;
+}
 
 /** If only new failures are known, finds a symptom whose source has had no time to show that the fix has ended it. */
 export function findLaggingSymptom(failing: readonly Trend[], affected: readonly Trend[], evidence: RecoveryEvidence) {
   const { rollout, elapsedSeconds } = evidence;
   if (rollout.is !== 'complete' || failing.some(({ before }) => before === 'bad')) return undefined;
   const seconds = elapsedSeconds - (rollout.effectAt ?? 0);
-  return affected.find(({ before, indicator: { lagSeconds = 0 } }) => before === 'bad' && seconds < lagSeconds);
+  return affected.find(
+    ({ before, indicator: { lagSeconds = 0, delaySeconds = 0 } }) =>
+      before === 'bad' && seconds < lagSeconds + delaySeconds,
+  );
 }

@@ -6,9 +6,9 @@ import { truncateText } from '../../../../contracts/common/text.ts';
 import { formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
-import { addMeasurements } from '../timeline.ts';
+import { addMeasurements, isBad, selectBefore } from '../timeline.ts';
 import { findOwnQuery } from './alert-queries.ts';
-import { type Round, recordSample, type Sample } from './round.ts';
+import { findIndicator, type Round, recordSample, type Sample } from './round.ts';
 
 /** Firing alerts come first, so the others are good whenever these are. */
 const maxAlerts = 8;
@@ -31,16 +31,19 @@ export async function readAlerts(round: Round): Promise<Indicator[]> {
 
 function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   const { alert, fingerprint, resolvedAt, noData } = record;
+  const id = `alert ${fingerprint}`;
   const name = `the alert "${truncateText(alert.title, 120)}"`;
   const sample = measureAlert(round, record, name);
   // An alert without data shows nothing, and neither does one that had resolved before the plan started.
-  const isTelling = resolvedAt === undefined ? noData === undefined : resolvedAt >= round.startedAt;
+  // What was seen counts for more than the time, because the clock may have been set back.
+  const wasSeenFiring = selectBefore(findIndicator(round, id)?.measurements ?? []).some(isBad);
+  const isTelling = resolvedAt === undefined ? noData === undefined : wasSeenFiring || resolvedAt >= round.startedAt;
   if (!isTelling && sample.is === 'good') return undefined;
   const evidence = watchesRequests(alert) ? 'indirect' : 'weak';
   const outrankedBy = round.incident.flapping ? undefined : findOwnQuery(round, record);
   const indicator = recordSample(
     round,
-    { id: `alert ${fingerprint}`, name, resource: round.proposal.plan.target, kind: 'alert', evidence, outrankedBy },
+    { id, name, resource: round.proposal.plan.target, kind: 'alert', evidence, outrankedBy },
     sample,
   );
   const wasFiring = isTelling && (alert.startedAt ?? record.receivedAt) <= round.startedAt;

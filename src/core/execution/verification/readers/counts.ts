@@ -6,7 +6,7 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { addMeasurements, getMeanValue, isBad, selectBefore } from '../timeline.ts';
+import { addMeasurements, getMeanValue, isBad, selectBefore, selectSince } from '../timeline.ts';
 import { getToleratedShare, getUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
@@ -36,6 +36,10 @@ const concurrency = 4;
 /** It is set once the time before the fix has been read. */
 const State = z.object({ usualShare: z.number(), usualRate: z.number() });
 
+/** It is set once a source has counted a request. */
+const Timing = z.object({ stepSeconds: z.number(), delaySeconds: z.number() });
+type Timing = z.infer<typeof Timing>;
+
 /** Returns the ID of the indicator for a workload's counted requests. */
 export const getCountsId = (workload: Resource): string => `counts ${toTargetKey(workload)}`;
 
@@ -50,21 +54,31 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
   const [id, name] = [getCountsId(object), `the counted requests to ${formatResource(object)}`];
   const previous = findIndicator(round, id);
   const { baseline, usual } = getEarlierPeriods(round);
-  let { measurements = [], stepSeconds } = previous ?? {};
+  let measurements = previous?.measurements ?? [];
+  let timing = Timing.safeParse(previous).data;
   let state = State.safeParse(previous?.state).data;
   const unread = getUnreadPeriod(round, measurements);
 
-  async function measure(period: Period, { usualShare, usualRate }: z.infer<typeof State>): Promise<Measurement[]> {
+  async function measure(wanted: Period, { usualShare, usualRate }: z.infer<typeof State>): Promise<Measurement[]> {
+    if (timing === undefined && (await count(round, object, wanted, maxStepSeconds)).total > 0)
+      timing = await findTiming(round, object);
+    const period = selectCountable(round, wanted, timing);
+    if (period === undefined) {
+      // A source that has failed stays unknown until it has counted again.
+      const last = previous?.measurements.at(-1);
+      return last?.is === 'unknown' ? addMeasurements(measurements, [{ ...last, ...wanted }]) : measurements;
+    }
     const norm = { usualShare, usualRate, toleratedShare: getToleratedShare(usualShare, minFailedShare) };
     const silence = relation === 'control' ? undefined : { ...(await describeSilence(round, object)), minSeconds: 0 };
-    const whole = await count(round, object, period, stepSeconds ?? maxStepSeconds);
-    if (whole.total > 0) stepSeconds ??= await findStep(round, object);
-    const step = stepSeconds ?? maxStepSeconds;
+    const step = timing?.stepSeconds ?? maxStepSeconds;
+    const whole = await count(round, object, period, step);
     // After the fix, a long period without failures may have a hole from the time that its source was down.
     const isUniform = whole.total === 0 || (whole.failed === 0 && period.from < 0);
     const parts = splitPeriod(period, Math.max(partSeconds, step));
     const counts = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
-    return addMeasurements(measurements, measureRequests(measurements, counts, { ...norm, silence }));
+    // The source answers again, so the time that it has yet to publish is no longer unknown.
+    const others = [...selectBefore(measurements, period.from), ...selectSince(measurements, wanted.to)];
+    return addMeasurements(others, measureRequests(measurements, counts, { ...norm, silence }));
   }
 
   try {
@@ -75,20 +89,16 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
       measurements = await measure(baseline, norm);
       state = norm;
     }
-    const period = unread && getCountedPeriod(round, unread, stepSeconds);
-    const last = previous?.measurements.at(-1);
-    if (period) measurements = await measure(period, state);
-    // A source that has failed stays unknown until it has counted the present again.
-    else if (unread && last?.is === 'unknown') measurements = addMeasurements(measurements, [{ ...last, ...unread }]);
+    if (unread) measurements = await measure(unread, state);
   } catch (error) {
     const failure = toUnreadable(name, toGapReason(error));
     const period = unread ?? (state ? undefined : baseline);
     if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
   }
-  const pauseSeconds = getHiddenPause(measurements, stepSeconds);
+  const pauseSeconds = getHiddenPause(measurements, timing?.stepSeconds);
   return recordPeriods(
     round,
-    { id, name, resource: object, kind: 'requests', relation, stepSeconds, pauseSeconds, state },
+    { id, name, resource: object, kind: 'requests', relation, ...timing, pauseSeconds, state },
     measurements,
   );
 }
@@ -99,14 +109,12 @@ function getHiddenPause(measurements: readonly Measurement[], stepSeconds = 0): 
   return stepSeconds > partSeconds && share < maxBlurredShare ? stepSeconds : undefined;
 }
 
-/**
- * Returns the period to count, or undefined if the source cannot have two samples since the fix took effect. A source
- * that needs a long step may be one that reports late, so its latest counts are read again.
- */
-function getCountedPeriod({ rollout }: Round, { from, to }: Period, stepSeconds = 0): Period | undefined {
-  const { effectAt = from } = rollout;
-  if (to - effectAt < stepSeconds) return undefined;
-  return { from: stepSeconds > Math.min(...steps) ? Math.max(effectAt, from - 2 * stepSeconds) : from, to };
+/** Selects the part of a period that has been published, unless there cannot be two samples since the fix took effect. */
+function selectCountable({ rollout, elapsedSeconds }: Round, period: Period, timing?: Timing): Period | undefined {
+  const { stepSeconds = 0, delaySeconds = 0 } = timing ?? {};
+  const to = Math.min(period.to, elapsedSeconds - delaySeconds);
+  const isEarly = period.from >= 0 && to - (rollout.effectAt ?? 0) < stepSeconds;
+  return isEarly || to <= period.from ? undefined : { from: period.from, to };
 }
 
 /** A workload without ready pods has nothing to report. Its availability says whether that is bad. */
@@ -116,12 +124,23 @@ async function describeSilence(round: Round, object: Resource): Promise<Sample> 
   return { is: isServing ? 'unknown' : 'pending', message };
 }
 
-/** A step that is known for the namespace is used again, because a source that has gone stale seems to have a long one. */
-async function findStep({ cluster, indicators }: Round, { namespace = '' }: Resource): Promise<number> {
-  for (const { id, resource, stepSeconds } of indicators)
-    if (stepSeconds && resource?.namespace === namespace && id === getCountsId(resource)) return stepSeconds;
-  for (const seconds of steps) if ((await cluster.countRequests(namespace, seconds)).length > 0) return seconds;
-  return maxStepSeconds;
+/**
+ * Finds the shortest period that a source can count. If it needs a longer one for the present than for the past, the
+ * difference is its delay. What is known for the namespace is used again, because a stale source seems to be a late one.
+ */
+async function findTiming({ cluster, indicators }: Round, { namespace = '' }: Resource): Promise<Timing> {
+  const [known] = indicators
+    .filter(({ id, resource }) => resource?.namespace === namespace && id === getCountsId(resource))
+    .flatMap((indicator) => Timing.safeParse(indicator).data ?? []);
+  if (known !== undefined) return known;
+  async function findStep(ageSeconds: number, limit: number): Promise<number> {
+    for (const seconds of steps.filter((step) => step < limit))
+      if ((await cluster.countRequests(namespace, seconds, ageSeconds)).length > 0) return seconds;
+    return limit;
+  }
+  const present = await findStep(0, maxStepSeconds);
+  const stepSeconds = await findStep(maxStepSeconds, present);
+  return { stepSeconds, delaySeconds: present - stepSeconds };
 }
 
 /** @throws MendgateError if a source fails, or returns counts that are impossible. */
