@@ -174,14 +174,16 @@ function decide(state: State): NextStep {
 }
 
 /**
- * Whether a fix is being measured through a disturbance. That raises alerts too, and investigating them would end the
- * measuring, so that a right fix would never be reported as recovered.
+ * Whether a fix is being measured through a disturbance, which raises alerts too, or through an outage of a source while
+ * no alert is new to it. An investigation would end the measuring, so that a right fix would never be reported as recovered.
  */
-const awaitsDisturbedFix = ({ verifications, now }: State): boolean =>
-  verifications.some(
-    (item) =>
-      isRechecked(item, now) && secondsBetween(item.startedAt, now) < disturbanceGraceSeconds && wasDisturbed(item),
-  );
+function awaitsDisturbedFix({ verifications, alerts, now }: State): boolean {
+  const awaitsSource = ({ verdict, reason, startedAt }: Verification) =>
+    (reason === 'unreadable' || verdict === 'pending') && alerts.every(({ receivedAt }) => receivedAt <= startedAt);
+  return verifications
+    .filter((item) => isRechecked(item, now) && secondsBetween(item.startedAt, now) < disturbanceGraceSeconds)
+    .some((item) => wasDisturbed(item) || awaitsSource(item));
+}
 
 /**
  * Whether it is too soon to ask again for a plan that nobody answered. Each request sends several emails, and many

@@ -25,7 +25,7 @@ import { readUsage } from './readers/usage.ts';
 import { selectWorkloads } from './readers/workloads.ts';
 import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
-import { getCheckInterval } from './schedule.ts';
+import { getCheckInterval, getWakeInterval } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 import { getWindow, patience } from './window.ts';
 
@@ -174,6 +174,8 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
   const { checkedAt, nextCheckAt = checkedAt, settings, baseline, workloads, startedAt } = previous;
   const passedSeconds = Math.max(0, secondsBetween(checkedAt, context.now));
   const plannedSeconds = secondsBetween(checkedAt, nextCheckAt);
+  // A check is late if the server was down or its clock stepped forward. Only one wait has surely passed then.
+  const isLate = passedSeconds > plannedSeconds + toleratedDelaySeconds;
   // Sources report by the time of day, so the timeline follows the clock, unless that shows a time before the fix.
   const sinceStart = secondsBetween(startedAt, context.now);
   const elapsedSeconds = roundTime(sinceStart >= 0 ? sinceStart : previous.elapsedSeconds + passedSeconds);
@@ -191,8 +193,7 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
     rollout,
     startedAt,
     elapsedSeconds,
-    // Nothing was observed while a check was late, whether the server was down or its clock stepped forward.
-    observedSeconds: passedSeconds > plannedSeconds + toleratedDelaySeconds ? plannedSeconds : passedSeconds,
+    observedSeconds: isLate ? Math.min(plannedSeconds, getWakeInterval(previous)) : passedSeconds,
     windowSeconds,
     isBeforeFix: false,
     mayRecover: rollout.is === 'complete' && roundTime(elapsedSeconds - (rollout.effectAt ?? 0)) >= windowSeconds,

@@ -6,6 +6,7 @@ import { type Comparison, compareWithFault, isLuck, selectFailure, selectFault }
 import {
   getMeanValue,
   isBad,
+  isConclusive,
   listRuns,
   roundTime,
   selectBefore,
@@ -50,6 +51,8 @@ export interface Trend {
 const minEndedSeconds = 10;
 /** Rare failures after a fix count as this share, so that they cannot ask for ever more requests as proof. */
 const minRemainingShare = 0.1;
+/** Stray failures add up over the minutes for which a reduced failure is watched. */
+const minLeftoverFailures = 5;
 /** A metric is falling if its excess has shrunk to this part within this time. */
 const fall = { part: 0.9, seconds: 60 };
 
@@ -111,7 +114,9 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
     const withoutFault = before === 'good' ? 'worse' : 'unchanged';
     const change = before === 'bad' ? compareWithFault(indicator, failure) : withoutFault;
     const isDecided = change !== 'undecided' && change !== 'elevated';
-    const isClear = isDecided && !isStray(indicator, failure) && !isFalling(indicator, failure);
+    const observed = failure.filter(isConclusive);
+    const isFew = isStray(indicator, observed, change === 'reduced' ? minLeftoverFailures : minFailures);
+    const isClear = isDecided && !isFew && !isFalling(indicator, failure);
     return {
       ...common,
       change,

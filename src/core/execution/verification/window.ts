@@ -1,7 +1,7 @@
 // The one window for which every indicator must be good.
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { isBad, listRuns, selectBefore, sumFailures } from './timeline.ts';
+import { isBad, listRuns, selectBefore, sumFailures, sumSeconds } from './timeline.ts';
 
 /** Without this cap, a failure that recurs every few weeks would hold its locks for months. */
 export const maxExtendedWindowSeconds = 3600;
@@ -13,6 +13,7 @@ export const minFailures = 3;
 export const minSample = 8;
 /** The share of a steady fault varies too, but stays above this part of its peak. */
 const maxDipPart = 0.5;
+const minSilenceSeconds = 60;
 /**
  * For how many seconds something must last before it decides a verdict. `lingering` is for a failure that has shrunk or
  * had ended, because that may be a right fix that needs time, or noise.
@@ -57,9 +58,18 @@ export function getMeasuredPause(indicator: Indicator): number {
   const pauses = failures.slice(1).map((later, index) => {
     const hidden = (quiet[index] ?? 0) + (quiet[index + 1] ?? 0);
     const startsBurst = bursts.some(([start]) => start === later);
-    return startsBurst ? later.from - (failures[index]?.to ?? 0) + Math.max(stepSeconds, hidden) : hidden;
+    return startsBurst
+      ? getGap(indicator, failures[index]?.to ?? 0, later.from) + Math.max(stepSeconds, hidden)
+      : hidden;
   });
   return Math.max(0, ...pauses);
+}
+
+/** A long time without any counted request, as while the source was down, does not show that the fault paused. */
+function getGap({ kind, measurements }: Indicator, from: number, to: number): number {
+  const isSilent = (item: Measurement) =>
+    item.total === 0 && item.from >= from && item.to <= to && item.to - item.from >= minSilenceSeconds;
+  return to - from - (kind === 'requests' ? sumSeconds(measurements.filter(isSilent)) : 0);
 }
 
 /** Estimates how much of each count was a pause. One with a fraction of the highest share failed for only that fraction of its time. */
@@ -73,5 +83,5 @@ function listQuietSeconds({ kind, stepSeconds = 0 }: Indicator, failures: readon
 }
 
 /** Whether bad measurements rest on too few failed requests to mean anything. */
-export const isStray = ({ kind }: Indicator, bad: readonly Measurement[]): boolean =>
-  kind === 'requests' && bad.every(({ total }) => total !== undefined) && Math.round(sumFailures(bad)) < minFailures;
+export const isStray = ({ kind }: Indicator, bad: readonly Measurement[], min = minFailures): boolean =>
+  kind === 'requests' && bad.every(({ total }) => total !== undefined) && Math.round(sumFailures(bad)) < min;

@@ -8,7 +8,7 @@ import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
-import { startTestServer } from '../../../support/server/http.ts';
+import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { defaultConfigDir, findPendingApproval } from '../../../support/server/test-server.ts';
 
 /** Seconds count from the approval. `isFixed` is true from when the new pods of `cart` are ready. */
@@ -22,10 +22,18 @@ interface Day {
   isSourceDown?: Script<boolean>;
   /** The second of the source's last sample. */
   staleSince?: number;
+  /** When a second alert resolves, which arrives between the diagnosis and the approval. */
+  lateAlertUntil?: number;
 }
 
 const { recovery } = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
 const approvedAt = '2026-03-01T08:02:00.000Z';
+const lateAlert = buildAlertmanagerPayload({
+  alertname: 'Unhealthy',
+  cluster: 'demo',
+  namespace: 'shop',
+  deployment: 'cart',
+});
 const toSecond = (time: string) => Math.floor(secondsBetween(approvedAt, time));
 const listSeconds = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index + 1);
 const toLine = (second: number, status: number) =>
@@ -71,6 +79,7 @@ async function runDay(lastSecond: number, day: Day) {
   const alert = server.alertPayload();
   await server.deliver(alert);
   const request = await server.until('a plan', () => findPendingApproval(server));
+  if (day.lateAlertUntil) await server.deliver(lateAlert).then(() => server.drain());
   server.advance(secondsBetween(server.now(), approvedAt));
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   await server.untilApplied();
@@ -81,6 +90,7 @@ async function runDay(lastSecond: number, day: Day) {
       fixedAt = getSecond();
       await server.deliver(resolvePayload(alert, server.now()));
     }
+    if (getSecond() === day.lateAlertUntil) await server.deliver(resolvePayload(lateAlert, server.now()));
     await server.drain();
     emails.push(...server.mailbox.splice(0).map(({ subject, text }) => ({ second: getSecond(), subject, text })));
   }
@@ -116,6 +126,12 @@ test('a source that times out withholds the recovery, and is named', async () =>
   expect(day).toMatchObject({ verdicts: ['inconclusive', 'no_effect'], writes: 1 });
   expect(day.emails[0]?.text).toMatch(/cannot be read.*shop-metrics/);
   expect(day.status).toBe('escalated');
+});
+
+test('an alert that cannot resolve while its source is down does not end the measuring', async () => {
+  const isSourceDown = (second: number) => second >= 10 && second < 180;
+  const day = await runDay(330, { failedShare: (_, isFixed) => (isFixed ? 0 : 1), isSourceDown, lateAlertUntil: 230 });
+  expect(day).toMatchObject({ verdicts: ['inconclusive', 'recovered'], status: 'recovered' });
 });
 
 test('a fix that breaks every request is reported within about a minute', async () => {

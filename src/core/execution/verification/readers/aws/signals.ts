@@ -10,7 +10,7 @@ import type { Indicator, Measurement } from '../../../../../contracts/remediatio
 import { getMedian } from '../../../../diagnosis/alert-query/series.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
 import { listPlanResources } from '../../context.ts';
-import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../../timeline.ts';
+import { addMeasurements, isBad, isConclusive, roundTime, selectBefore, sumFailures } from '../../timeline.ts';
 import { minFailures } from '../../window.ts';
 import { maxUsualShare, measureRequests, type RequestCount } from '../requests.ts';
 import {
@@ -134,7 +134,10 @@ function measureBefore(
 ): Measurement[] {
   const start = Math.max(-baselineSeconds, brokenAt - publishingSeconds);
   const before = counts.filter(({ from, to }) => to <= 0 && from >= start);
-  const timeline = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
+  const all = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
+  // A stray failure from before the fault must not hide that the requests have stopped.
+  const early = all.filter((item) => isBad(item) && item.to <= brokenAt);
+  const timeline = Math.round(sumFailures(all)) < minFailures ? all.filter((item) => !early.includes(item)) : all;
   if (timeline.some(isBad)) return timeline;
   const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
   if (stopMessage !== undefined && -stoppedAt > publishingSeconds + periodSeconds)
