@@ -66,7 +66,7 @@ export type Indicator = z.infer<typeof Indicator>;
 export const Rollout = z.strictObject({
   /** `stalled`: its pods or checks fail, and nothing progresses. `failed`: new pods, tasks or Jobs crash. */
   is: z.enum(['running', 'complete', 'stalled', 'failed']),
-  /** When the fix took effect. While the rollout runs, this is set only if new pods already serve. */
+  /** When the fix took effect. While the rollout runs, this is set only if new pods already serve. In any other state, it is always set. */
   effectAt: z.number().optional(),
   /** The highest progress so far, and when it last rose. */
   progress: z.number().optional(),

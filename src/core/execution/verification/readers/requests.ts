@@ -24,7 +24,7 @@ interface Norm {
 /** A higher share of failures long before an alert is no baseline. It is an outage that began early. */
 export const maxUsualShare = 0.25;
 const maxToleratedRise = 0.1;
-/** Where no request usually fails, a fault goes on while it has more than this share, or this part of its earlier one. */
+/** A fault goes on above this share, or this part of its earlier one. If some requests usually fail, it takes both. */
 const maxLeftover = { share: 0.03, part: 0.25 };
 /** A few failures are judged together with the requests of this time before them. */
 const contextSeconds = 60;
@@ -97,7 +97,9 @@ function getLeftoverShare(timeline: readonly Measurement[], { usualShare, tolera
   if (sumFailures(fault.filter(isBad)) < minFailures) return toleratedShare;
   // A failure that hovers around the limit must not end each time that it dips below.
   const limit = timeline.at(-1)?.is === 'bad' ? (usualShare + toleratedShare) / 2 : toleratedShare;
-  return usualShare > 0 ? limit : Math.min(limit, maxLeftover.share, maxLeftover.part * (getMeanValue(fault) ?? 1));
+  const leftover = maxLeftover.part * (getMeanValue(fault) ?? 1);
+  if (usualShare === 0) return Math.min(limit, maxLeftover.share, leftover);
+  return Math.min(limit, Math.max(leftover, getToleratedShare(usualShare, maxLeftover.share)));
 }
 
 /**
