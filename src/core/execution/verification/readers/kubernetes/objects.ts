@@ -6,6 +6,7 @@ import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../../diagnosis/revalidate.ts';
 import { isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
+import { compareStrings } from '../../../../evidence/state/cluster-state.ts';
 import { asRecord, asRecords, parsePods } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import type { TargetState } from '../target-state.ts';
@@ -89,7 +90,7 @@ function checkCronJob(cronJob: KubeObject, context: ObjectContext): TargetState 
   const runs = jobs.objects
     .filter((job) => getController(job)?.kind === 'CronJob' && getController(job)?.name === cronJob.metadata.name)
     .filter((job) => isSince(job.metadata.creationTimestamp, context.startedAt))
-    .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
+    .sort((a, b) => compareStrings(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''))
     .map((job) => checkJob(job, context));
   const finished = runs.findLast(({ is }) => is === 'passed' || is === 'failed');
   return finished ?? runs[0] ?? waitFor(cronJob, 'has not run since the change');
