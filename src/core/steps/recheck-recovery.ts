@@ -15,6 +15,7 @@ import {
   isRechecked,
   settleSeconds,
 } from '../execution/verification/schedule.ts';
+import { planFollowUp } from '../incidents/follow-up.ts';
 import { describeOtherOutage } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
@@ -36,7 +37,7 @@ const metricLagSeconds = 300;
 
 /** The watch begins right after the check that gave the verdict, which it need not repeat. */
 const freshSeconds = 15;
-const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done' } as const;
+const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done', kept: 'done' } as const;
 
 /** A user who closes the incident, or a new investigation, takes over from the fix. */
 const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
@@ -117,22 +118,28 @@ export const recheckRecovery = defineStep({
       };
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
-      const changed = withChanges(context.incident, outcome === 'recurred' ? { recurredAt: now } : {});
+      // Alerts that resolved before this verdict must not close the incident.
+      const changed = withChanges(context.incident, haveSymptomsPersisted(verification) ? { recurredAt: now } : {});
+      // What remains after a fix that has helped is diagnosed again, however late that verdict comes.
+      const followUp = async (end: { remediations: Remediation[]; reason: string }) =>
+        outcome === 'kept' ? planFollowUp(ports, changed.value, end, undefined) : undefined;
       // The fix for the other fault may have ended the incident already.
       const isReported = outcome === 'recovered' && changed.value.status === 'recovered';
-      const ending = isReported ? {} : await buildOutcome(store, changed, remediation, now);
+      const ending = isReported ? {} : await buildOutcome(store, changed, remediation, now, followUp);
       const output: Output = { verdict: nextVerdicts[outcome], waitSeconds: 1 };
       return { output, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
     });
   },
 });
 
-/** Returns the outcome that ends the measuring. A fix that has helped in part may still end the other symptoms. */
+/** Returns the outcome that ends the measuring, if there is one. */
 function getLateOutcome(verification: Verification, remediation: Remediation): keyof typeof nextVerdicts | undefined {
   if (verification.verdict === 'recovered') return 'recovered';
   if (verification.reason === 'no_symptom') return 'unverified';
   const hasReturned = awaitsOtherFault(remediation) && haveSymptomsPersisted(verification);
-  return hasReturned || hasFixFailed(verification) ? 'recurred' : undefined;
+  if (hasReturned || hasFixFailed(verification)) return 'recurred';
+  // Another fix that is under way may still end the other symptoms.
+  return verification.reason === 'partial' && verification.otherFix === undefined ? 'kept' : undefined;
 }
 
 /** Reopens the incident if its problem returns without an alert. The investigation then corrects the verdict. */

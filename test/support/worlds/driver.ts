@@ -1,6 +1,6 @@
 // Joins the worlds to the code under test, as the steps `verify-recovery` and `recheck-recovery` call it.
 
-import { hasFixFailed, Verification } from '../../../src/contracts/remediation/verification.ts';
+import { haveSymptomsPersisted, Verification } from '../../../src/contracts/remediation/verification.ts';
 import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
@@ -20,7 +20,7 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
 
   /** Acts on the latest verdict, and returns whether measuring goes on. */
   function conclude(): boolean {
-    if (record.recheckUntil !== undefined) return record.verdict !== 'recovered' && !hasFixFailed(record);
+    if (record.recheckUntil !== undefined) return record.verdict !== 'recovered' && !haveSymptomsPersisted(record);
     if (record.verdict === 'pending') return true;
     const conclusion = concludeVerification(proposal.plan, record);
     const asksHuman = conclusion.next === 'confirm' || record.verdict === 'inconclusive';

@@ -37,10 +37,21 @@ export function groupTrends(evidence: RecoveryEvidence): Groups {
   return {
     affected: select('affected'),
     notPassed: select('affected', 'neighbor').filter(({ hasPassed }) => !hasPassed),
-    unknown: select('affected', 'neighbor', 'control').filter(({ after }) => after.at(-1)?.is === 'unknown'),
+    unknown: select('affected', 'neighbor', 'control').filter(
+      (trend) => trend.after.at(-1)?.is === 'unknown' && !isRedundant(trend, failures),
+    ),
     disturbed: trends.filter(({ indicator }) => showsDisturbance(indicator, recently)),
     otherFaults: select('other_fault').filter(({ after }) => after.at(-1)?.is === 'bad'),
   };
+}
+
+/** Whether requests never showed a fault that another count of them still shows, as in the log of pods that get no traffic. */
+function isRedundant(trend: Trend, failures: readonly Trend[]): boolean {
+  const getSubject = ({ indicator: { kind, resource } }: Trend) =>
+    kind === 'requests' && resource && formatResource(resource);
+  const subject = getSubject(trend);
+  if (!subject || trend.before !== 'good') return false;
+  return failures.some((other) => other.before === 'bad' && getSubject(other) === subject);
 }
 
 /** Whether a direct indicator has been bad for long enough to count against the fix. */

@@ -98,7 +98,8 @@ async function runDay(lastSecond: number, day: Day) {
     .filter(({ event }) => event === 'verification_completed')
     .map(({ detail }) => detail.verdict);
   expect(server.errors).toEqual([]);
-  return { fixedAt, emails, verdicts, status: (await server.incident()).status, writes: server.appliedCount() };
+  const { status, investigation } = await server.incident();
+  return { fixedAt, emails, verdicts, status, investigation, writes: server.appliedCount() };
 }
 
 async function isCartReady(cluster: Cluster): Promise<boolean> {
@@ -132,6 +133,16 @@ test('an alert that cannot resolve while its source is down does not end the mea
   const isSourceDown = (second: number) => second >= 10 && second < 180;
   const day = await runDay(330, { failedShare: (_, isFixed) => (isFixed ? 0 : 1), isSourceDown, lateAlertUntil: 230 });
   expect(day).toMatchObject({ verdicts: ['inconclusive', 'recovered'], status: 'recovered' });
+});
+
+test('a fix that turns out to have helped only in part is followed by a new diagnosis', async () => {
+  const isSourceDown = (second: number) => second >= 10 && second < 180;
+  const day = await runDay(400, { failedShare: (_, isFixed) => (isFixed ? 0.3 : 1), isSourceDown });
+  expect(day).toMatchObject({
+    verdicts: ['inconclusive', 'better'],
+    investigation: expect.anything(),
+    status: 'escalated',
+  });
 });
 
 test('a fix that breaks every request is reported within about a minute', async () => {
