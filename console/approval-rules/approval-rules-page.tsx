@@ -26,7 +26,7 @@ export function ApprovalRulesPage(): ReactNode {
             {(autonomy) => (
               <>
                 <Rules form={policy} autonomy={autonomy.document} />
-                <Mode form={autonomy} bands={Object.keys(policy.document.bands)} />
+                <Mode {...autonomy} />
                 <AlwaysSafe {...autonomy} />
               </>
             )}

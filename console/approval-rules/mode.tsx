@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { formatFix } from '../../src/contracts/learning/format.ts';
 import { AutonomySettings, OperatingMode, type ResourceMatcher } from '../../src/contracts/learning/settings.ts';
-import { type Field, type FormValues, splitChoices } from '../components/form-dialog.tsx';
+import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { FieldSection, numberField, type SettingForm } from '../settings/setting-form.tsx';
 import { SettingList } from '../settings/setting-list.tsx';
 import { addOverride, formatMatcher, validateExactName } from '../view-models/setting-forms.ts';
@@ -9,7 +9,10 @@ import { addOverride, formatMatcher, validateExactName } from '../view-models/se
 const modes: Record<OperatingMode, { label: string; description: string }> = {
   assistant: { label: 'Assistant', description: 'Mendgate drafts plans and runs none, whatever the rules say.' },
   supervised: { label: 'Supervised', description: 'A plan needs approval, unless something on this page waives it.' },
-  autonomous: { label: 'Autonomous', description: 'A fix that has worked before also runs without approval.' },
+  autonomous: {
+    label: 'Autonomous',
+    description: 'A fix that has worked in the same cluster and namespace also runs without approval.',
+  },
 };
 
 const modeField = (initial: OperatingMode): Field => ({
@@ -37,9 +40,9 @@ function listScopeFields(current: ResourceMatcher | undefined, edits: FormValues
   return listMatcherFields(current).map((field) => ({ ...field, required: isEmpty && field.name === 'namespace' }));
 }
 
-/** Edits the operating mode, its limits and its exceptions. `bands` are those of the policy. */
-export function Mode({ form, bands }: { form: SettingForm<'autonomy'>; bands: string[] }): ReactNode {
-  const { mode, minConfidence, minSuccesses, overrides, bands: covered } = form.document;
+/** Edits the operating mode, its limits and its exceptions. */
+export function Mode(form: SettingForm<'autonomy'>): ReactNode {
+  const { mode, minConfidence, minSuccesses, overrides, mayWaiveDefaultBand } = form.document;
   const { shape } = AutonomySettings;
   return (
     <>
@@ -51,18 +54,20 @@ export function Mode({ form, bands }: { form: SettingForm<'autonomy'>; bands: st
           numberField('minConfidence', 'Minimum confidence (0 to 1)', minConfidence, shape.minConfidence),
           numberField('minSuccesses', 'Times that a fix must have worked', minSuccesses, shape.minSuccesses),
           {
-            name: 'bands',
-            label: 'Bands that autonomy covers',
-            initial: covered.join(),
-            multiple: true,
-            choices: bands.map((value) => ({ value, label: value })),
+            name: 'unmatched',
+            label: 'A known fix that matches no rule',
+            initial: `${mayWaiveDefaultBand}`,
+            choices: [
+              { value: 'false', label: 'Follows the default band' },
+              { value: 'true', label: 'May run without approval' },
+            ],
           },
         ]}
         toChanges={(values) => ({
           mode: values.mode,
           minConfidence: Number(values.minConfidence),
           minSuccesses: Number(values.minSuccesses),
-          bands: splitChoices(values.bands),
+          mayWaiveDefaultBand: values.unmatched === 'true',
         })}
       />
       <SettingList<AutonomySettings['overrides'][number]>
@@ -89,7 +94,7 @@ export const AlwaysSafe = (form: SettingForm<'autonomy'>): ReactNode => (
   <SettingList
     form={form}
     title="Always-safe actions"
-    description="They run without approval if no rule matches, or if autonomy covers the rule's band."
+    description="They run without approval unless a matching rule always asks."
     noun="always-safe action"
     items={form.document.alwaysSafe}
     getName={({ action }) => action}

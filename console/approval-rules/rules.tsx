@@ -2,6 +2,7 @@ import Alert from '@cloudscape-design/components/alert';
 import type { ReactNode } from 'react';
 import type { AutonomySettings } from '../../src/contracts/learning/settings.ts';
 import {
+  alwaysAsks,
   BandFlags,
   isAutomatic,
   listConditions,
@@ -18,6 +19,25 @@ import { conditionField } from './condition-field.tsx';
 
 const describeBand = ({ bands }: Policy, band: string) =>
   `${isAutomatic(bands[band]) ? 'Approve automatically' : 'Ask for approval'} (${band})`;
+
+function describeRule(policy: Policy, rule: PolicyCondition): string {
+  if (alwaysAsks(policy, rule)) return `Always ask for approval (${rule.band})`;
+  return `${describeBand(policy, rule.band)}${isAutomatic(policy.bands[rule.band]) ? '' : '; may be waived'}`;
+}
+
+const waiverField = (initial = false): Field => ({
+  name: 'waiver',
+  label: 'The approval',
+  initial: `${initial}`,
+  choices: [
+    { value: 'false', label: 'Is always required' },
+    {
+      value: 'true',
+      label: 'May be waived',
+      description: 'An earlier rule, autonomy or an always-safe action can approve the plan.',
+    },
+  ],
+});
 
 const bandField = (policy: Policy, label: string, initial: string | undefined): Field => ({
   name: 'band',
@@ -42,7 +62,7 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
     <SettingList
       form={form}
       title="Rules"
-      description={`The first rule that matches decides. Otherwise: ${describeBand(policy, policy.defaultBand)}. ${minimum}`}
+      description={`A rule that always asks overrules all others. Otherwise, the first rule that matches decides. If none does: ${describeBand(policy, policy.defaultBand)}. ${minimum}`}
       notice={warning}
       note={warning || minimum}
       noun="rule"
@@ -51,9 +71,9 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
       columns={{
         Rule: (rule) => `${rules.indexOf(rule) + 1}. ${rule.id}`,
         When: ({ when }) => describeCondition(when),
-        Then: ({ band }) => describeBand(policy, band),
+        Then: (rule) => describeRule(policy, rule),
       }}
-      listFields={(rule) => [
+      listFields={(rule, { band = rule?.band }) => [
         {
           name: 'id',
           label: 'Name',
@@ -64,25 +84,25 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
         },
         { ...conditionField(rule?.when ?? "plan.risk == 'low'"), required: true },
         bandField(policy, 'Then', rule?.band),
+        ...(band && !isAutomatic(policy.bands[band]) ? [waiverField(rule?.mayBeWaived)] : []),
         {
           name: 'position',
           label: 'Position',
-          description: 'A rule overrules those after it.',
-          initial: String(rule ? rules.indexOf(rule) + 1 : countSafeguards(rules, policy) + 1),
+          description: 'A rule overrules those after it, unless they always ask.',
+          initial: String(rule ? rules.indexOf(rule) + 1 : 1),
           options: Array.from({ length: rules.length + (rule ? 0 : 1) }, (_, index) => String(index + 1)),
         },
       ]}
-      toItem={({ id = '', band = '', when = '' }) => ({ id, band, when })}
+      toItem={({ id = '', band = '', when = '', waiver }) => ({
+        id,
+        band,
+        when,
+        ...(waiver === 'true' && { mayBeWaived: true }),
+      })}
       place={(others, rule, { position }) => others.toSpliced(Number(position) - 1, 0, rule)}
       toChanges={(conditions) => ({ conditions, order: conditions.map(({ id }) => id) })}
     />
   );
-}
-
-/** Counts the first rules that ask for the usual review, such as that for critical incidents. A new rule must not overrule them unnoticed. */
-function countSafeguards(rules: readonly PolicyCondition[], { defaultBand }: Policy): number {
-  const index = rules.findIndex(({ band }) => band !== defaultBand);
-  return index === -1 ? rules.length : index;
 }
 
 const flagLabels: Record<keyof BandFlags, string> = {

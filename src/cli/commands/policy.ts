@@ -97,18 +97,11 @@ export const policyCommand = defineCommand({
       },
       print(report) {
         for (const line of describeReplay(report)) printLine(sanitizeLine(line));
-        const rows = report.changes
-          .slice(0, maxPrintedChanges)
-          .map(({ incident, before, after, title }) => [
-            incident,
-            formatOutcome(before),
-            formatOutcome(after),
-            sanitizeLine(title),
-          ]);
-        if (rows.length === 0) return;
-        printLine('');
-        printTable(['INCIDENT', 'SAVED', 'DRAFT', 'PLAN'], rows);
-        if (report.changes.length > rows.length) printLine('Use --format json to list every change with its reason.');
+        for (const { incident, before, after, title } of report.changes.slice(0, maxPrintedChanges)) {
+          printLine(`\n${incident}: ${sanitizeLine(title)}`);
+          printLine(`  ${formatOutcome(before)} → ${formatOutcome(after)}\n  ${sanitizeLine(after.reason)}`);
+        }
+        if (report.changes.length > maxPrintedChanges) printLine('\nUse --format json to list every change.');
       },
     }),
     defineCommand({

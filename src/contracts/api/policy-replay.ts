@@ -7,9 +7,13 @@ import { type ReplayPage, type ReplayRequest, type RulesDraft, replayPageSize } 
 export interface ReplayReport extends Pick<ReplayPage, 'incidents' | 'plans' | 'changes' | 'warnings'> {
   newlyAutoApproved: number;
   unusedConditions: string[];
+  /** The most frequent first. */
+  overruled: { rule: string; reason: string; plans: number }[];
   hourlyLimits: { name: string; max: number; peak: number }[];
   hasOlderIncidents: boolean;
 }
+
+const maxOverruledLines = 5;
 
 interface ReplayOptions {
   maxIncidents: number;
@@ -48,11 +52,19 @@ function combinePages(pages: readonly ReplayPage[], { order = [], limits = [] }:
     warnings: pages[0]?.warnings ?? [],
     newlyAutoApproved: autoApproved.length,
     unusedConditions: order.filter((id) => !matched.has(id)),
+    overruled: countOverruled(pages.flatMap((page) => page.overruled)),
     hourlyLimits: limits.flatMap(({ name, maxExecutionsPerHour: max }) =>
       max === undefined ? [] : { name, max, peak: countBusiestHour(starts.filter(({ limit }) => limit === name)) },
     ),
     changes: [...autoApproved, ...changes.filter((change) => !isNewlyAutoApproved(change))],
   };
+}
+
+function countOverruled(items: ReplayPage['overruled']): ReplayReport['overruled'] {
+  const groups = [...Map.groupBy(items, (item) => JSON.stringify(item)).values()];
+  return groups
+    .flatMap((group) => (group[0] ? { ...group[0], plans: group.length } : []))
+    .sort((a, b) => b.plans - a.plans);
 }
 
 function countBusiestHour(starts: readonly { at: Instant }[]): number {
@@ -73,6 +85,8 @@ export function describeReplay(report: ReplayReport): string[] {
   if (plans === 0) return [...warnings, `There are no plans to replay in ${scope}.`];
   const lines = [`${changes.length} of ${formatCount(plans, 'plan')} in ${scope} would get another verdict or band.`];
   if (newlyAutoApproved > 0) lines.push(`${formatCount(newlyAutoApproved, 'more plan')} could run without approval.`);
+  for (const { rule, reason, plans: count } of report.overruled.slice(0, maxOverruledLines))
+    lines.push(`Rule "${rule}" would not approve ${formatCount(count, 'matching plan')}. ${reason}`);
   for (const { name, max, peak } of hourlyLimits)
     lines.push(`Limit "${name}" allows ${max} per hour. The busiest hour had ${peak}.`);
   if (unusedConditions.length > 0) lines.push(`Rules that decided no plan: ${unusedConditions.join(', ')}.`);

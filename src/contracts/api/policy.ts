@@ -90,9 +90,11 @@ export const ReplayPage = z.strictObject({
   ),
   /** The draft's conditions that decided at least one plan. */
   matched: z.array(z.string()),
+  /** The draft's rules that approve automatically, each with why a plan that it matches would not run by itself. */
+  overruled: z.array(z.strictObject({ rule: z.string(), reason: z.string() })),
   /** An entry for each hourly limit of the draft that each plan would count toward. */
   starts: z.array(z.strictObject({ limit: z.string(), at: Instant })),
-  /** Says if the draft approves plans of any action in any namespace. */
+  /** The likely mistakes in the draft. Only the first page has them. */
   warnings: z.array(z.string()),
   cursor: z.string().nullable(),
 });

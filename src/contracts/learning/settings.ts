@@ -39,10 +39,10 @@ export const AutonomySettings = z.strictObject({
   overrides: z.array(ResourceMatcher.extend({ mode: OperatingMode })).max(500),
   /** A plan below this confidence always needs approval. */
   minConfidence: Fraction,
-  /** In autonomous mode, a fix is known once it has worked this often in its last 50 results for the cause. */
+  /** In autonomous mode, a fix is known once it has worked this often in its last 50 results for the cause, in the same place. */
   minSuccesses: z.int().min(0).max(50),
-  /** The policy bands whose approval can be waived. */
-  bands: z.array(Name).max(50),
+  /** Whether known and granted fixes also run without approval if they match no rule. Always-safe actions do anyway. */
+  mayWaiveDefaultBand: z.boolean(),
   /** Actions that need neither approval nor a history. */
   alwaysSafe: z.array(ResourceMatcher.extend({ action: Name, minConfidence: Fraction.optional() })).max(500),
 });

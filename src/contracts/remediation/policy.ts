@@ -25,7 +25,13 @@ const Name = z.string().min(1).max(100);
 const Condition = z.string(`must be a CEL expression, such as "plan.risk == 'low'"`).min(1).max(4096);
 
 /** Selects a band for plans for which the CEL expression `when` is true. */
-export const PolicyCondition = z.strictObject({ id: Name, band: Name, when: Condition });
+export const PolicyCondition = z.strictObject({
+  id: Name,
+  band: Name,
+  when: Condition,
+  /** Lets autonomy or an earlier rule approve a plan for which this rule asks. Without it, the rule always asks. */
+  mayBeWaived: z.boolean().optional(),
+});
 export type PolicyCondition = z.infer<typeof PolicyCondition>;
 nameSchema({ PolicyCondition }, 'Selects a band for plans that match a CEL expression.');
 
@@ -84,7 +90,7 @@ const hasUniqueNames = (items: { name: string }[]) => new Set(items.map(({ name 
 
 /**
  * The approval policy. Conditions are evaluated in `order` and the first match selects the band. If none matches,
- * `defaultBand` applies.
+ * `defaultBand` applies. Any matching condition that always asks prevents an automatic approval.
  */
 export const Policy = z
   .strictObject({
@@ -124,6 +130,10 @@ nameSchema({ Policy }, 'The policy bands and the conditions that select them.');
 /** Lists a policy's conditions in the order in which they are evaluated. */
 export const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
   order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
+
+/** Whether a rule asks for an approval that nothing automatic can waive. */
+export const alwaysAsks = ({ bands }: Policy, { band, mayBeWaived }: PolicyCondition): boolean =>
+  !isAutomatic(bands[band]) && !mayBeWaived;
 
 /** Identifies the exact version of a setting that a decision used. */
 export const SettingRef = z.strictObject({ document: z.string(), version: z.int(), sha256: z.string() });

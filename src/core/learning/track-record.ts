@@ -35,6 +35,8 @@ export async function loadTrackRecord(store: Store, proposal: Proposal, episodes
   const suspension = (await isSuspended(store, proposal)) ? 'this strategy has just failed in another plan' : undefined;
   const records = (await loadStrategies(store, problem)).filter(({ name }) => name === getStrategyName(plan));
   const granted = records.find(({ autonomy }) => autonomy?.status === 'granted');
+  // A success in staging says too little about production.
+  const local = records.find(({ scope }) => scope.level === 'namespace');
   const failure = episodes.every(hasEndedSymptom) ? undefined : 'an earlier plan for this incident did not succeed';
   return {
     cluster: problem.cluster,
@@ -43,11 +45,11 @@ export async function loadTrackRecord(store: Store, proposal: Proposal, episodes
     changed: plan.steps.map(({ ref }) => ref).filter(({ kind }) => kind !== 'Connection'),
     confidence: plan.confidence,
     canEarnAutonomy: canEarnAutonomy(proposal),
-    successes: records[0]?.results.filter(Boolean).length ?? 0,
+    successes: local?.results.filter(Boolean).length ?? 0,
     grant: granted && `${granted.autonomy?.by} granted autonomy to ${granted.name} for ${formatScope(granted.scope)}`,
     doubt: findDoubt(proposal, episodes),
     setback: failure ?? suspension ?? findRevocation(records) ?? findLocalSetback(proposal, records),
-    newConnection: listConnections(plan).find((name) => !(granted ?? records[0])?.connections.includes(name)),
+    newConnection: listConnections(plan).find((name) => !(granted ?? local)?.connections.includes(name)),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { describeAskingRule, findAskingRule } from './asking-rules.ts';
 import { findNeedForApproval } from './evaluate.ts';
 import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
 
@@ -26,10 +27,11 @@ function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRule
   const isWaivable = facts.bandOverride === undefined && findNeedForApproval(policy, facts) === undefined;
   if (!record.canEarnAutonomy || !isWaivable) return undefined;
   const waiver = findWaiver(mode, autonomy, input);
+  if (waiver === undefined && mode !== 'autonomous') return undefined;
+  const asking = findAskingRule(policy, facts);
+  if (asking !== undefined) return conclude('needs_approval', describeAskingRule(asking));
   if (waiver === undefined)
-    return mode === 'autonomous'
-      ? conclude('needs_approval', 'the failure is novel: this fix has too few successes for it')
-      : undefined;
+    return conclude('needs_approval', 'the failure is novel: this fix has too few successes for it here');
   const exception = doubt ?? findException(decision, autonomy, input);
   return exception === undefined ? conclude('allow', waiver) : conclude('needs_approval', exception);
 }
@@ -66,11 +68,11 @@ function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: Deci
 }
 
 /** Finds a reason why a waiver does not cover this plan. */
-function findException({ band, matched }: PolicyDecision, settings: AutonomySettings, input: DecisionInput) {
+function findException({ matched }: PolicyDecision, settings: AutonomySettings, input: DecisionInput) {
   const { facts, record } = input;
   const isSafe = isAlwaysSafe(settings, input);
-  if (!settings.bands.includes(band) && !(matched === 'defaultBand' && isSafe))
-    return `the plan is in the band ${band}, which autonomy does not cover`;
+  if (matched === 'defaultBand' && !settings.mayWaiveDefaultBand && !isSafe)
+    return 'the plan matches no rule, and autonomy may not waive the default band';
   if (facts.chosen?.isRequested) return facts.chosen.reason;
   if (!facts.hasRollback) return 'the plan has no tested rollback';
   if (facts.otherNamespaces?.length || facts.namespace !== record.failing.namespace)

@@ -1,8 +1,9 @@
 import { LRUCache } from 'lru-cache';
+import { Severity } from '../../contracts/alerts/alert.ts';
 import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { Policy } from '../../contracts/remediation/policy.ts';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
-import type { PolicyFacts } from './facts.ts';
+import { defaultSeverity, type PolicyFacts } from './facts.ts';
 
 /** The fields that conditions can read, with their CEL types. */
 export const conditionVariables = {
@@ -100,6 +101,15 @@ export const listByNamespace = (facts: PolicyFacts): PolicyFacts[] => [
   facts,
   ...(facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace })),
 ];
+
+/** Lists the facts that a plan could have had without those that a caller selected, perhaps to avoid a strict rule. */
+export function listWithoutIncident(facts: PolicyFacts): PolicyFacts[] {
+  const { chosen } = facts;
+  if (chosen === undefined) return [];
+  const target = chosen.hasChosenTarget && { cluster: '', namespace: '' };
+  const severities = chosen.severity === 'replaced' ? Severity.options : [defaultSeverity];
+  return severities.map((severity) => ({ ...facts, ...target, severity }));
+}
 
 /**
  * Whether a freeze or limit applies to any effect of a plan. It does if its condition fails or depends on a fact that a

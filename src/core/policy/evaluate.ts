@@ -1,4 +1,3 @@
-import { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { findReason, planReasons } from '../../contracts/remediation/approval-reasons.ts';
@@ -11,15 +10,23 @@ import {
   type PolicyDecision,
   type SettingRef,
 } from '../../contracts/remediation/policy.ts';
-import { listByNamespace, matchesCondition, matchesWithoutChosenFacts, singlesOut } from './conditions.ts';
-import { defaultSeverity, type PolicyFacts } from './facts.ts';
+import { describeAskingRule, findAskingRule } from './asking-rules.ts';
+import {
+  listByNamespace,
+  listWithoutIncident,
+  matchesCondition,
+  matchesWithoutChosenFacts,
+  singlesOut,
+} from './conditions.ts';
+import type { PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
 import { conclude, type Stage } from './stage.ts';
 
 /**
- * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict. A
- * plan with effects in several namespaces, or of several actions, gets the strictest of their decisions. A plan is refused if it exceeds a limit on
- * blast radius, or if a condition cannot be evaluated. Facts that a caller selected can only make the decision stricter.
+ * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict, unless
+ * another matching condition always asks. A plan with effects in several namespaces, or of several actions, gets the
+ * strictest of their decisions. A plan is refused if it exceeds a limit on blast radius, or if a condition cannot be
+ * evaluated. Facts that a caller selected can only make the decision stricter.
  *
  * @param by - The policy document and version, recorded in the decision.
  */
@@ -28,13 +35,9 @@ export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRe
     .map((item) => evaluateInNamespace(policy, item, by))
     .reduce(pickStricterDecision);
   const excess = findExceededLimit(policy, facts);
-  return excess === undefined ? decision : { ...decision, ...conclude('refuse', excess) };
-}
-
-/** Whether the policy auto-approves a plan at its incident's severity, but not at every severity. */
-export function isAllowedBySeverity(policy: Policy, facts: PolicyFacts, by: SettingRef): boolean {
-  const isAllowed = (severity: Severity) => evaluatePolicy(policy, { ...facts, severity }, by).verdict === 'allow';
-  return isAllowed(facts.severity) && !Severity.options.every(isAllowed);
+  if (excess !== undefined) return { ...decision, ...conclude('refuse', excess) };
+  const asking = decision.verdict === 'allow' ? findAskingRule(policy, facts) : undefined;
+  return asking ? { ...decision, ...conclude('needs_approval', describeAskingRule(asking)) } : decision;
 }
 
 /**
@@ -54,11 +57,7 @@ function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef)
   const asGiven = evaluateConditions(policy, facts, by);
   const { chosen } = facts;
   if (chosen === undefined) return asGiven;
-  // The caller could have avoided a strict condition, so the plan is also evaluated as if it had no incident.
-  const target = chosen.hasChosenTarget && { cluster: '', namespace: '' };
-  const withoutIncident = (chosen.severity === 'replaced' ? Severity.options : [defaultSeverity]).map((severity) =>
-    evaluateConditions(policy, { ...facts, ...target, severity }, by),
-  );
+  const withoutIncident = listWithoutIncident(facts).map((item) => evaluateConditions(policy, item, by));
   // The caller could have matched a lenient condition, so it is also evaluated without those that depend on the choice.
   const independent = listConditions(policy).find(({ when }) => matchesWithoutChosenFacts(when, facts));
   const strictest = [applyBand(policy, facts, by, independent), ...withoutIncident].reduce(
@@ -79,18 +78,19 @@ const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef):
     .reduce(pickStricterDecision, applyFirstMatch(policy, facts, by));
 
 function applyFirstMatch(policy: Policy, facts: PolicyFacts, by: SettingRef, otherAction?: string): PolicyDecision {
+  let first: PolicyCondition | undefined;
+  // Later conditions are evaluated too, so that adding a rule cannot hide one that fails.
   for (const condition of listConditions(policy)) {
     try {
       const { when } = condition;
-      if (matchesCondition(when, facts) || (otherAction && singlesOut(when, facts, otherAction)))
-        return applyBand(policy, facts, by, condition);
+      if (matchesCondition(when, facts) || (otherAction && singlesOut(when, facts, otherAction))) first ??= condition;
     } catch (error) {
       // Skipping the condition could select a more lenient band.
       const why = `the rule "${condition.id}" failed: ${toMendgateError(error).message}`;
       return { ...applyBand(policy, facts, by, condition), ...conclude('refuse', why) };
     }
   }
-  return applyBand(policy, facts, by);
+  return applyBand(policy, facts, by, first);
 }
 
 /** Returns a band's flags and its verdict on a plan. `selection` completes "because" and says why the band applies. */

@@ -1,12 +1,14 @@
-import type { Alert } from '../../contracts/alerts/alert.ts';
+import { type Alert, Severity } from '../../contracts/alerts/alert.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findReason, incidentReasons } from '../../contracts/remediation/approval-reasons.ts';
-import { isAllowedBySeverity } from './evaluate.ts';
-import { conclude, type Stage } from './stage.ts';
+import { applyAutonomy } from './autonomy.ts';
+import { evaluatePolicy } from './evaluate.ts';
+import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
 
 /** Requires approval where the incident itself gives reason for doubt, whatever policy and autonomy allow. */
-export const applySafeguards: Stage = (decision, { policy, by }, { facts, circumstances }) => {
+export const applySafeguards: Stage = (decision, rules, input) => {
+  const { circumstances } = input;
   if (circumstances === undefined) return decision;
   const { incident, alerts, hasFailedFix, lapse, unownedTarget } = circumstances;
   const { assumption } = incident.located ?? {};
@@ -32,7 +34,7 @@ export const applySafeguards: Stage = (decision, { policy, by }, { facts, circum
     assumedCluster: isClusterAssumed(alerts) || alerts.some(({ unknownCluster }) => unknownCluster),
     userSeverity: usesSeverity && (incident.correction?.severity || manual.some(({ severity }) => severity)),
     // Omitting the severity selects `medium`.
-    missingSeverity: usesSeverity && manual.length > 0 && isAllowedBySeverity(policy, facts, by),
+    missingSeverity: usesSeverity && manual.length > 0 && !isAllowedAtEverySeverity(rules, input),
     split: incident.splitFrom || incident.splitInto,
     // A failed fix causes alerts, and alerts cause investigations. That must not become a loop.
     failedFix: hasFailedFix,
@@ -41,6 +43,14 @@ export const applySafeguards: Stage = (decision, { policy, by }, { facts, circum
   const why = doubt ?? (unownedTarget && `no project owns ${unownedTarget}`);
   return why ? { ...warned, ...conclude('needs_approval', why) } : warned;
 };
+
+function isAllowedAtEverySeverity(rules: ApprovalRules, input: DecisionInput): boolean {
+  return Severity.options.every((severity) => {
+    const facts = { ...input.facts, severity };
+    const decision = evaluatePolicy(rules.policy, facts, rules.by);
+    return decision.verdict !== 'refuse' && applyAutonomy(decision, rules, { ...input, facts }).verdict === 'allow';
+  });
+}
 
 const hasGuess = (alerts: readonly Alert[]): boolean => alerts.some(({ guess }) => guess);
 const guessWarning =

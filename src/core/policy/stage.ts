@@ -33,6 +33,7 @@ export interface TrackRecord {
   changed: Resource[];
   confidence: number;
   canEarnAutonomy: boolean;
+  /** In this cluster and namespace, or account and Region. */
   successes: number;
   grant?: string | undefined;
   /** Why a user should decide, even if a rule approves the plan. */

@@ -78,7 +78,8 @@ export async function probeService(
 /** Builds the parts of a report that follow from its services and issues. */
 export function summarize(services: ServiceResult[], issues: Issue[]) {
   const count = (status: ProbeStatus) => services.filter((service) => service.status === status).length;
-  const isSafe = ({ risk, origin }: ServiceFix) => risk === 'low' && origin === 'rules';
+  const isSafe = ({ risk, origin, confidenceLabel }: ServiceFix) =>
+    risk === 'low' && origin === 'rules' && confidenceLabel !== 'low';
   const toEntry = ({ service, action }: ServiceFix) => ({ service, action });
   const fixes = issues.flatMap((issue) => issue.fixes);
   const safeActions = fixes.filter(isSafe).map(toEntry);

@@ -54,10 +54,8 @@ test.for([
     await see('Give each condition a valid value.');
     await dialog.getByRole('combobox').last().fill('shop');
     await dialog.getByLabel('Name', { exact: true }).click();
-    // By default, the rule is below the one for critical incidents, so it would not have approved the demo's plan.
-    await dialog.getByRole('button', { name: /^Position 3/ }).click();
-    await page.getByRole('option', { name: '1' }).click();
-    await see('could run without approval');
+    // The demo's alert is critical.
+    await see('matches the rule "critical-incident", which always asks');
     await inspect('approval-rule-form', false);
     await submitDialog(page, 'Add rule');
     await see('Risk is low or medium and Namespace is shop');
@@ -70,6 +68,12 @@ test.for([
     await submitDialog(page, 'Save rule');
     const { document } = await server.get<{ document: Policy }>('/api/v1/settings/policy');
     expect(document.order.indexOf('Shop')).toBe(2);
+
+    await click('Edit critical-incident');
+    await dialog.getByRole('radio', { name: 'May be waived' }).check();
+    await inspect('approval-rule-waiver', false);
+    await submitDialog(page, 'Save rule');
+    await see('Ask for approval (REVIEW); may be waived');
 
     await click('Add always-safe action');
     await submitDialog(page, 'Add always-safe action', { Action: 'workload.restart', Namespace: 'pay' });

@@ -3,7 +3,6 @@ import { Severity } from '../../../contracts/alerts/alert.ts';
 import { restoreActions } from '../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Guardrails, WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
@@ -14,12 +13,13 @@ import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
 import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
-import { type InventoryPorts, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
+import type { InventoryPorts } from '../../platform/access/tenancy/clusters.ts';
 import { createPatternBudget } from '../../platform/common/patterns.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables, estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { evaluatePolicy } from '../../policy/evaluate.ts';
 import { listApprovers } from '../approvers.ts';
+import { warnOfUnknownNames } from './unknown-names.ts';
 
 /** Every action that a plan can call or amount to, apart from runbooks. */
 const actionIds = [
@@ -116,16 +116,9 @@ export function assertValidPolicy(policy: Policy): void {
   throw new MendgateError('InvalidInput', problem, 'Correct the policy.');
 }
 
-/** Lists the likely mistakes in a valid policy. A cluster may be connected later, so an unknown one is no error. */
+/** Lists the likely mistakes in a valid policy. What a rule names may be created later, so an unknown name is no error. */
 export async function reviewPolicy(ports: InventoryPorts, tenant: string, policy: Policy): Promise<string[]> {
-  const connected = await listConnectedClusters(ports, tenant);
-  const unknown = [...policy.conditions, ...(policy.freezes ?? []), ...(policy.limits ?? [])]
-    .flatMap(({ when = 'true' }) => compileCondition(when).comparisons)
-    // A plan for an AWS resource has its location in place of a cluster, and one for a host has none.
-    .flatMap(({ field, value }) => (field === 'target.cluster' && !/^(?:AWS\b|$)/.test(value) ? value : []))
-    .filter((name) => !connected.some(({ id }) => id === name));
-  const names = truncateText([...new Set(unknown)].join(' or '), 200);
-  return [...warnOfBroadApproval(policy), ...(names === '' ? [] : [`No cluster named ${names} is connected.`])];
+  return [...warnOfBroadApproval(policy), ...(await warnOfUnknownNames(ports, tenant, policy))];
 }
 
 /** Warns if a policy approves plans whose action, cause, cluster and namespace none of its conditions can have named. */

@@ -21,6 +21,7 @@ import type { Item, Page, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { parseItem, schemas } from '../../platform/store/schemas.ts';
+import { findApprovingRule, findAskingRule } from '../../policy/asking-rules.ts';
 import { estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { type Decision, decide } from '../../policy/decide.ts';
 import { listHourlyLimits } from '../../policy/limits.ts';
@@ -119,11 +120,17 @@ export async function replayPolicy(
   const changes: ReplayPage['changes'] = [];
   const starts: ReplayPage['starts'] = [];
   const matched = new Set<string>();
+  const overruled: ReplayPage['overruled'] = [];
   for (const { proposal, input } of plans) {
     const { incident, plan, status, createdAt: at } = proposal;
     const before = toOutcome(decide(saved, input));
     const after = toOutcome(decide(draft, input));
     matched.add(after.matched);
+    if (after.verdict !== 'allow') {
+      matched.add(findAskingRule(draft.policy, input.facts)?.id ?? after.matched);
+      const approving = findApprovingRule(draft.policy, input.facts);
+      if (approving) overruled.push({ rule: approving.id, reason: after.reason });
+    }
     if (before.verdict !== after.verdict || before.band !== after.band)
       changes.push({ incident, title: plan.title, at, before, after });
     if (after.verdict === 'allow' || (after.verdict === 'needs_approval' && status === 'executed'))
@@ -135,7 +142,8 @@ export async function replayPolicy(
     changes,
     starts,
     matched: [...matched],
-    warnings: await reviewPolicy({ store, inventory }, tenant, draft.policy),
+    overruled,
+    warnings: cursor ? [] : await reviewPolicy({ store, inventory }, tenant, draft.policy),
     cursor: page.cursor ?? null,
   };
 }

@@ -16,7 +16,7 @@ const start = () =>
     config: (defaults) => ({
       ...defaults,
       learning: { ...defaults.learning, suggestAutonomy: { successRate: 0.5, confidenceLevel: 0.7 } },
-      autonomy: { ...defaults.autonomy, mode: 'autonomous', minConfidence: 0, bands: ['PROPOSE', 'REVIEW'] },
+      autonomy: { ...defaults.autonomy, mode: 'autonomous', minConfidence: 0, mayWaiveDefaultBand: true },
     }),
   });
 type Server = Awaited<ReturnType<typeof start>>;

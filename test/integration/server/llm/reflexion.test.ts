@@ -189,7 +189,6 @@ test.for<[string, Partial<AutonomySettings>, string | undefined]>([
   ['an always-safe action runs', { alwaysSafe: [{ action, name: 'cart' }] }, 'auto_approved'],
   ['it waits on another service', { alwaysSafe: [{ action, name: 'web' }] }, 'rejected'],
   ['it waits below the confidence threshold', { alwaysSafe: [{ action }], minConfidence: 1 }, 'rejected'],
-  ['it waits in a band that cannot be waived', { alwaysSafe: [{ action }], bands: [] }, 'rejected'],
   [
     'assistant mode only drafts it',
     { alwaysSafe: [{ action }], overrides: [{ namespace: 'shop', mode: 'assistant' }] },

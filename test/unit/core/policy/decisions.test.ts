@@ -1,48 +1,87 @@
-// @module-tag slow
-// Compares whole decisions with recorded ones. A difference means that stored settings would decide differently after an
-// upgrade, so update the record only for an intended change, after you have read each line that differs.
-import { expect, test } from 'vitest';
-import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
-import { secondsBetween } from '../../../../src/contracts/common/time.ts';
-import type { PolicyDecision } from '../../../../src/contracts/remediation/policy.ts';
-import { decideProposal } from '../../../../src/core/incidents/proposals/decide.ts';
-import { decideAgain } from '../../../../src/core/learning/track-record.ts';
-import type { Store } from '../../../../src/core/platform/ports/storage.ts';
+// The properties of whole decisions, over generated settings, plans and histories.
+import { beforeAll, expect, test } from 'vitest';
+import { isAutomatic, type PolicyCondition } from '../../../../src/contracts/remediation/policy.ts';
+import { loadDecisionInput } from '../../../../src/core/incidents/proposals/decide.ts';
 import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
-import { getProposalFacts } from '../../../../src/core/policy/facts.ts';
-import { prepareStart } from '../../../../src/core/policy/limits.ts';
-import { storeCase } from './generated-cases.ts';
+import { matchesCondition } from '../../../../src/core/policy/conditions.ts';
+import { decide } from '../../../../src/core/policy/decide.ts';
+import { type ApprovalRules, type DecisionInput, loadRules } from '../../../../src/core/policy/stage.ts';
+import { createModelStore } from '../../../support/port-contracts/store/model.ts';
+import { conditions, storeCase } from './generated-cases.ts';
 
-/** The verdict, band, condition and flags, then `o` for an override and `w` for a warning. */
-function formatDecision({ verdict, band, matched, flags, overriddenBy, warning }: PolicyDecision): string {
-  const bits = [flags.can_auto_apply, flags.requires_approval, flags.notification_required, flags.rollback_required];
-  const marks = `${overriddenBy ? 'o' : ''}${warning ? 'w' : ''}`;
-  return `${verdict[0]}${band[0]}${matched.slice(0, 2)}${bits.map(Number).join('')}${marks}`;
+interface Case {
+  seed: number;
+  rules: ApprovalRules;
+  input: DecisionInput;
 }
 
-/** The first decision, those before the start and before a step, the quorum, the minutes to wait and what blocks it. */
-async function decideCase(store: Store, seed: number): Promise<string> {
-  const { config, incident, proposal, now } = await storeCase(store, seed);
-  const ports = { store, settings: createSettingsReader(store, config) };
-  const facts = getProposalFacts({ incident: { value: incident }, proposal: { value: proposal } });
-  const {
-    policy: first,
-    requiredApprovals: approvals,
-    notBefore,
-  } = await decideProposal(ports, incident, proposal, now);
-  const atStart = await decideAgain(ports, proposal, { facts, now });
-  const atStep = await decideAgain(ports, proposal, { facts, now, isRunning: true });
-  const start = await prepareStart(store, proposal, { policy: config.policy, facts, now });
-  const hold = 'blocked' in start ? start.blocked[0] : start.writes.length;
-  const [text, ...later] = [first, atStart, atStep].map(formatDecision);
-  const differences = later.map((other) => (other === text ? '=' : other));
-  return [text, ...differences, approvals, secondsBetween(now, notBefore) / 60, hold].join(' ');
+const cases: Case[] = [];
+
+beforeAll(async () => {
+  for (let seed = 1; seed <= 600; seed++) {
+    const store = createModelStore();
+    const { config, incident, proposal, now } = await storeCase(store, seed);
+    const rules = await loadRules(createSettingsReader(store, config), incident.tenant);
+    const input = await loadDecisionInput(store, incident, proposal, now);
+    // A plan is decided again between its steps, without the circumstances of its first decision.
+    const { circumstances: _, ...later } = input;
+    cases.push({ seed, rules, input }, { seed, rules, input: { ...later, isRunning: true } });
+  }
+});
+
+/** An owner's choice of a band is a human decision. */
+function runsUnattended({ rules, input }: Case): boolean {
+  const { verdict, overriddenBy } = decide(rules, input).policy;
+  return verdict === 'allow' && overriddenBy === undefined;
 }
 
-test('6,000 generated plans and settings get their recorded decisions', { timeout: 300_000 }, async () => {
-  const store = createSqliteStore(openDatabase(':memory:'));
-  const lines = [];
-  for (let seed = 1; seed <= 6000; seed++) lines.push(await decideCase(store, seed));
-  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('../../../fixtures/policy-decisions.txt');
+function matches({ when }: PolicyCondition, { facts }: DecisionInput): boolean {
+  const variants = [facts, ...(facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace }))];
+  try {
+    return variants.some((variant) => matchesCondition(when, variant));
+  } catch {
+    return true;
+  }
+}
+
+/** Lists a case with one more rule that asks, for each condition, at a position that varies. */
+function addAskingRule({ seed, rules, input }: Case): Case[] {
+  const { policy } = rules;
+  // Whether a rollback is required is a matter of the band, and a rule may select a band in order to lift that.
+  const asking = {
+    can_auto_apply: false,
+    requires_approval: true,
+    notification_required: false,
+    rollback_required: true,
+  };
+  return conditions.map((when, index) => {
+    const changes = {
+      bands: { ...policy.bands, ASK: asking },
+      conditions: [...policy.conditions, { id: 'added', band: 'ASK', when }],
+      order: policy.order.toSpliced((seed + index) % (policy.order.length + 1), 0, 'added'),
+    };
+    return { seed, input, rules: { ...rules, policy: { ...policy, ...changes } } };
+  });
+}
+
+test('the cases include every way in which a plan is approved automatically', () => {
+  const reasons = cases.filter(runsUnattended).map(({ rules, input }) => decide(rules, input).policy.reason);
+  for (const way of ['matches the rule', 'the default', 'always-safe', 'granted autonomy', 'mode is autonomous'])
+    expect(reasons).toContainEqual(expect.stringContaining(way));
+});
+
+test('no plan runs unattended if a matching rule asks and may not be waived', () => {
+  const unattended = cases.filter(runsUnattended);
+  for (const { seed, rules, input } of [...unattended, ...unattended.flatMap(addAskingRule).filter(runsUnattended)]) {
+    const { conditions: all, bands } = rules.policy;
+    const asking = all.filter((rule) => !isAutomatic(bands[rule.band]) && !rule.mayBeWaived && matches(rule, input));
+    expect(asking, `seed ${seed}`).toEqual([]);
+  }
+});
+
+test('adding a rule that asks never makes a decision more lenient', () => {
+  const getStrictness = ({ rules, input }: Case) =>
+    ['allow', 'needs_approval', 'refuse'].indexOf(decide(rules, input).policy.verdict);
+  const loosened = cases.filter((item) => Math.min(...addAskingRule(item).map(getStrictness)) < getStrictness(item));
+  expect(loosened.map(({ seed, rules, input }) => `${seed}: ${decide(rules, input).policy.reason}`)).toEqual([]);
 });

@@ -24,7 +24,7 @@ const policy: Policy = {
   },
   conditions: [
     { id: 'demo', band: 'AUTO', when: "target.demo && plan.risk in ['low', 'medium'] && plan.confidence >= 0.9" },
-    { id: 'shop', band: 'PROPOSE', when: "target.namespace == 'shop' && plan.workloads <= 1" },
+    { id: 'shop', band: 'PROPOSE', when: "target.namespace == 'shop' && plan.workloads <= 1", mayBeWaived: true },
   ],
   order: ['demo', 'shop'],
   defaultBand: 'REVIEW',
@@ -164,7 +164,8 @@ describe('for any policy and any facts', () => {
   test('auto-approval needs both flags, a successful dry run and any required rollback', () => {
     fc.assert(
       fc.property(arbitraryPolicy, arbitraryFacts, (document, input) => {
-        const { verdict, flags: bandFlags } = evaluatePolicy(document, input, by);
+        const conditions = document.conditions.map((rule) => ({ ...rule, mayBeWaived: true }));
+        const { verdict, flags: bandFlags } = evaluatePolicy({ ...document, conditions }, input, by);
         const needsRollback = bandFlags.rollback_required || document.rollback_required_for.includes(input.risk);
         const refused = !input.dryRunPassed || (needsRollback && !input.hasRollback);
         const isAutoApproved =

@@ -1,4 +1,4 @@
-// Changing what this file draws changes every case, so the recorded decisions would have to be recorded again.
+// Draws the settings, plans and histories for the properties of a decision.
 import { readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { type Alert, Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { addSeconds, type Instant } from '../../../../src/contracts/common/time.ts';
@@ -22,7 +22,8 @@ const bands = ['AUTO', 'AUTO', 'PROPOSE', 'PROPOSE', 'REVIEW'];
 const modes: OperatingMode[] = ['assistant', 'supervised', 'supervised', 'autonomous', 'autonomous', 'autonomous'];
 const namespaces = ['shop', 'shop', 'shop', 'pay'];
 const actions = ['workload.restart', 'workload.scale'];
-const conditions = [
+/** The conditions that rules are drawn from. */
+export const conditions = [
   'true',
   "incident.severity == 'critical'",
   "incident.severity in ['low', 'medium']",
@@ -55,7 +56,12 @@ function drawConfig(random: Random): DefaultConfig {
   });
   const drawScope = () => (chance(0.5) ? { when: pick(conditions) } : {});
   const drawMatcher = () => pick([{}, { namespace: pick(namespaces) }, { cluster: 'prod' }, { name: 'db' }]);
-  const rules = drawList(random, 3, (id) => ({ id, band: pick(bands), when: pick(conditions) }));
+  const rules = drawList(random, 3, (id) => ({
+    id,
+    band: pick(bands),
+    when: pick(conditions),
+    mayBeWaived: chance(0.5),
+  }));
   const order = rules.map(({ id }) => id);
   const policy = {
     bands: { AUTO: drawFlags(true), PROPOSE: drawFlags(false), REVIEW: drawFlags(false) },
@@ -83,7 +89,7 @@ function drawConfig(random: Random): DefaultConfig {
     overrides: drawList(random, chance(0.4) ? 2 : 0, () => ({ ...drawMatcher(), mode: pick(modes) })),
     minConfidence: pick([0, 0.7]),
     minSuccesses: below(3),
-    bands: ['PROPOSE', 'REVIEW'].filter(() => chance(0.8)),
+    mayWaiveDefaultBand: chance(0.7),
     alwaysSafe: drawList(random, 1, () => ({ ...drawMatcher(), action: pick(actions), minConfidence: pick([0, 0.8]) })),
   };
   const approvals = chance(0.8) ? { low: 1, medium: pick([1, 2]), high: 2, critical: 3 } : undefined;
