@@ -80,8 +80,10 @@ test('only its own eligible successes make a fix known, and any setback on the r
   const { problem, now, record, explain } = await openHistory(server);
   await record({ tenant: 'other' });
   await record({ dataset: problem.dataset === 'demo' ? 'live' : 'demo' });
-  await record({ canEarnAutonomy: false });
+  await record({ cluster: 'staging' });
+  await record({ resource: { ...problem.resource, namespace: 'staging' } });
   await record({ outcome: 'unknown' });
+  await record({ canEarnAutonomy: false });
   expect(await explain()).toContain('novel');
   const success = await record(await record());
   expect(await explain()).toContain('Auto-approved');

@@ -236,6 +236,8 @@ test('a preview applies a draft policy and draft autonomy together, and ignores 
   expect(await warn("target.cluster in ['demo', 'prdo', 'AWS 111122223333 eu-west-1']")).toBe(
     'No cluster named prdo is connected.',
   );
+  expect(await warn("target.namespace in ['shop', 'shpo']")).toContain('a namespace named shpo,');
+  expect(await warn("plan.action == 'runbook.flsuh'")).toBe('There is no runbook named flsuh.');
 });
 
 test('a plan that a freeze holds does not run once its approver is removed', async () => {
