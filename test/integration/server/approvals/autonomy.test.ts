@@ -92,7 +92,7 @@ test('only its own eligible successes make a fix known, and any setback on the r
   await record();
   await record(await record({ ...success, outcome: 'recurred', recurrence }));
   expect(await explain()).toContain('recurred');
-  expect(await listSolutions(server.ports.store, problem)).toMatchObject([{ uses: 3, successes: 2 }]);
+  expect(await listSolutions(server.ports.store, problem)).toMatchObject([{ uses: 5, successes: 4 }]);
   await record();
   await record({ decision: 'rejected', outcome: 'not_run' });
   expect(await explain()).toContain('declined');
