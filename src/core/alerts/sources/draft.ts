@@ -129,24 +129,22 @@ function buildAlert(source: Alert['source'], draft: AlertDraft): { alert: Alert;
     changedAt: draft.changedAt,
     labels,
     link: toSafeLink(draft.link),
-    runbookUrl: readRunbookUrl(draft),
+    runbookUrl: readLink(draft, /(^|\.)(run|play)book[_-]?(url|link)?$/i),
     dashboardUrl: readLink(draft, /(^|[._])dashboard[_-]?(url|link)?$/i),
   });
   return { alert, dropped };
 }
 
-/** Reads the first annotation or label with a matching name that holds a URL. */
-const readLink = ({ annotations = {}, labels }: AlertDraft, pattern: RegExp): string | undefined =>
-  [...Object.entries(annotations), ...Object.entries(labels)]
+/**
+ * Reads the first annotation or label with a matching name that holds a URL. Free text supplies no link, because it can
+ * quote an attacker's log line. Neither do guessed labels, because they can come from JSON inside such a text.
+ */
+function readLink({ annotations = {}, labels, locatedBy, guess }: AlertDraft, pattern: RegExp): string | undefined {
+  const declaredLabels = guess ? {} : (locatedBy ?? labels);
+  return [...Object.entries(annotations), ...Object.entries(declaredLabels)]
     .filter(([name]) => pattern.test(name))
     .map(([, value]) => toSafeLink(value?.trim().replaceAll(' ', '%20')))
     .find(Boolean);
-
-/** Reads a field such as `runbook_url`. A source that has none may say "Runbook: URL" in its text. */
-function readRunbookUrl(draft: AlertDraft): string | undefined {
-  const mention = /\b(?:run|play)book(?:[ _]?(?:url|link))?\W{1,6}(https?:\/\/[^\s<>")\]|]*[^\s<>")\]|.,;])/i;
-  const text = draft.description?.slice(0, alertLimits.description) ?? '';
-  return readLink(draft, /(^|\.)(run|play)book[_-]?(url|link)?$/i) ?? toSafeLink(mention.exec(text)?.[1]);
 }
 
 /** Accepts only HTTP(S) URLs. An overlong URL is dropped, because truncating it would change its target. */
