@@ -31,6 +31,8 @@ const patterns: readonly RegExp[] = [
   // Users in a JAAS file
   /\buser_(?<=(?:LoginModule|Server \{)[^;]{1,1000})[\w-]{1,64} ?= ?"([^"\n]{1,400})"/dg,
   /\bhooks\.slack\.com\/services\/([^\s"'<>)]+)/dg,
+  // The ID in the ARN of an SNS subscription. Whoever knows it can build the unsubscribe URL, which needs no sign-in.
+  /(?::|%3A)sns(?:(?::|%3A)[\w.-]{1,256}){3}(?::|%3A)([\da-f]{8}-[\da-f-]{27})/dgi,
   // Password hashes
   /(\$(?:2[abxy]|apr1|argon2\w{1,2}|pbkdf2[\w-]{0,10}|[156y])\$[\w$./+=,-]{12,}|\{S?SHA\d{0,3}\}[\w+/=]{16,}|SCRAM-SHA-256\$[\w$:+/=]+)/dg,
   /\bidentified (?:with \w{1,40} )?(?:by|as) (?:'([^'\n]{1,400})'|"([^"\n]{1,400})"|([^\s;]{1,100});)/dgi,
