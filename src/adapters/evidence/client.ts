@@ -81,9 +81,10 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
     callTool: (query) => call(query.budget, (reader) => reader.callTool(query)),
   };
   const supported = source.capabilities(config).map((method) => [method, methods[method]]);
-  const { languages, usdPerScannedGigabyte } = source;
+  const { languages, canLimitMetrics, usdPerScannedGigabyte } = source;
   const described = {
     languages,
+    canLimitMetrics,
     usdPerScannedGigabyte,
     periodSeconds: source.getPeriodSeconds?.(config),
     database: source.getDatabase?.(config),

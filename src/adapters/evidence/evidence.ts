@@ -57,11 +57,12 @@ function openStoredSource(source: StoredSource, scope: EvidenceScope, dependenci
     throw new MendgateError('Unauthorized', 'its credential is missing', 'Save the source again, with its credential.');
   };
   try {
-    return createEvidenceClient(source.name, parseStoredConfig(source.config), {
+    const client = createEvidenceClient(source.name, parseStoredConfig(source.config), {
       readCredential: source.hasCredential ? readCredential : undefined,
       eksCluster: eks?.name,
       openAws: (region) => openAws(dependencies, scope, region ?? scope.aws?.region ?? eks?.region),
     });
+    return { ...client, isProjectSource: source.project !== undefined };
   } catch (error) {
     // Another version of Mendgate may have stored it.
     return createFailingClient(source.name, source.config.type, error);

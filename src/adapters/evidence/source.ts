@@ -68,6 +68,8 @@ export interface EvidenceSource<Config extends { type: string } = { type: string
   capabilities(config: Config): readonly Capability[];
   /** Tells a model in a few words, perhaps with an example, how to write the `query` of each method. */
   languages?: EvidenceClient['languages'];
+  /** Set if `queryMetrics` enforces `allowedNamespaces`. Otherwise, a project's model cannot query a shared source. */
+  canLimitMetrics?: true;
   /** The list price, if the vendor charges for what `searchLogs` scans. It must then keep to `maxScannedBytes`. */
   usdPerScannedGigabyte?: number;
   /** Returns how often `read` has new values, if the vendor aggregates them by period. */

@@ -20,6 +20,7 @@ export const buildSeries = (labels: Record<string, string>, values: number[]): M
 export const buildMetricStore = (series: MetricsResult['series'], rest: EvidenceResult = {}): EvidenceClient => ({
   name: 'thanos',
   type: 'prometheus',
+  isProjectSource: true,
   languages: { queryMetrics: 'PromQL' },
   queryMetrics: async () => ({ series, ...rest }),
 });
@@ -49,6 +50,7 @@ export const buildMcpServer = ({
 }: Partial<ToolResult> & { description?: string }): EvidenceClient => ({
   name: 'sentry',
   type: 'mcp',
+  isProjectSource: true,
   toolNames: ['find_errors'],
   listTools: async () => [
     {

@@ -29,12 +29,19 @@ export function openPrometheus(config: PrometheusConfig, context: SourceContext)
   const uiUrl = config.uiUrl ?? (hasUi ? url : undefined);
   return {
     ...createPrometheusSignals(endpoint, fetch),
-    queryMetrics: async (query) => ({
-      ...(await queryRange(open(query.budget), query)),
-      ...(uiUrl !== undefined && { link: buildLink(uiUrl, query) }),
-    }),
+    async queryMetrics(request) {
+      const query = await applyAllowedNamespaces(request);
+      const result = await queryRange(open(query.budget), query);
+      return { ...result, ...(uiUrl !== undefined && { link: buildLink(uiUrl, query) }) };
+    },
     findAlertRule: async ({ alert, budget }) => (await import('./rules.ts')).findAlertRule(open(budget), alert),
   };
+}
+
+async function applyAllowedNamespaces({ allowedNamespaces, ...request }: MetricsQuery): Promise<MetricsQuery> {
+  if (allowedNamespaces === undefined) return request;
+  const { limitSelectors } = await import('./limit-selectors.ts');
+  return { ...request, query: limitSelectors(request.query, allowedNamespaces) };
 }
 
 async function queryRange(api: PrometheusApi, request: MetricsQuery): Promise<MetricsResult> {

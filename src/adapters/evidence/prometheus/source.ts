@@ -13,6 +13,7 @@ export const prometheus = defineEvidenceSource({
   awsActions,
   selectAwsActions: ({ sigv4Region }) => (sigv4Region === undefined ? [] : awsActions),
   languages: { queryMetrics: 'PromQL' },
+  canLimitMetrics: true,
   capabilities: () => ['read', 'queryMetrics', 'countRequests', 'findAlertRule'],
   open: async (options, context) => (await import('./reader.ts')).openPrometheus(options, context),
 });

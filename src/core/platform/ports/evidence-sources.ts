@@ -116,6 +116,10 @@ export interface EvidenceClient extends Partial<EvidenceReader> {
   type: string;
   /** The query language of each method, as a model is told it. */
   languages?: Partial<Record<'queryMetrics' | 'searchLogs', string>> | undefined;
+  /** Whether an owner assigned the source to the incident's project. Any other source may hold other projects' data. */
+  isProjectSource?: boolean | undefined;
+  /** Whether `queryMetrics` enforces `allowedNamespaces`. */
+  canLimitMetrics?: boolean | undefined;
   /** Set if the vendor charges for what `searchLogs` scans. */
   usdPerScannedGigabyte?: number | undefined;
   /** How often `read` has new values, if the source aggregates them by period. */
@@ -146,6 +150,8 @@ export interface MetricsQuery {
   stepSeconds?: number | undefined;
   /** Lets a source leave out the series of other namespaces. It is no access control. */
   namespace?: string | undefined;
+  /** The only namespaces whose series the query may read. Set it only for a source with `canLimitMetrics`. */
+  allowedNamespaces?: readonly string[] | undefined;
   budget: SignalBudget;
 }
 

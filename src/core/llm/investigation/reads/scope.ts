@@ -21,6 +21,8 @@ export interface ReadScope {
   related?: readonly string[];
   /** Whether the project and the user may see a namespace or, for undefined, the whole cluster. Absent without projects. */
   isPermitted?: (namespace: string | undefined) => boolean;
+  /** The namespaces that may be read from a shared evidence source. Absent if the incident has no project. */
+  projectNamespaces?: readonly string[] | undefined;
 }
 
 /** Whether the objects, logs and signals of a namespace may be read. */
@@ -62,13 +64,25 @@ export function resolveReadScope(
     // A webhook can give its project to an incident in a namespace that no project owns.
     return owner === undefined && name !== undefined && name === namespace;
   }
-  if (namespace === undefined) return { workload, isPermitted };
+  function listProjectNamespaces(reached: Iterable<string>): string[] | undefined {
+    if (project === undefined) return undefined;
+    const assigned = projects.flatMap(({ scopes }) => scopes).filter((scope) => scope.cluster === cluster);
+    const names = new Set([...reached, ...assigned.flatMap((scope) => scope.namespace ?? [])]);
+    return [...names].filter(isPermitted);
+  }
+  if (namespace === undefined) return { workload, isPermitted, projectNamespaces: listProjectNamespaces([]) };
   const state = createClusterState(record);
   const reached = new Set([namespace]);
   for (const caller of reached)
     for (const called of listConfiguredNamespaces(state, caller))
       if (record.calledNamespaces?.includes(called) && isPermitted(called)) reached.add(called);
-  return { namespace, workload, related: [...reached].slice(1), isPermitted };
+  return {
+    namespace,
+    workload,
+    related: [...reached].slice(1),
+    isPermitted,
+    projectNamespaces: listProjectNamespaces(reached),
+  };
 }
 
 /** Cluster-scoped kinds that the workloads of every project depend on. */

@@ -15,6 +15,7 @@ import { type ToolContext, type ToolResult, toNotice } from '../reader.ts';
 import {
   createSourceInput,
   describeFailure,
+  getAllowedNamespaces,
   getBudget,
   readOrExplain,
   type SourceWith,
@@ -32,8 +33,14 @@ const maxListLength = 4000;
 const maxScannedLength = 200_000;
 const noOutput = 'The tool returned nothing. That does not show that nothing failed.';
 
-/** Nothing tells whether a tool returns logs, so none is offered if logs are not sent to a model. */
-const selectServers = (context: ToolContext): Server[] => (context.sendLogs ? selectSources(context, 'callTool') : []);
+/**
+ * Nothing tells what a tool reads. No server is therefore offered if logs are not sent to a model, and a project is
+ * offered only its own servers.
+ */
+function selectServers(context: ToolContext): Server[] {
+  if (!context.sendLogs) return [];
+  return selectSources(context, 'callTool').filter((server) => getAllowedNamespaces(context, server) === undefined);
+}
 
 /** Creates the tool that calls the listed tools of the incident's MCP servers. Undefined if there is none. */
 export function createMcpTool(context: ToolContext): AgentTool | undefined {

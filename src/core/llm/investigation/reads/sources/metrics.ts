@@ -12,6 +12,7 @@ import {
   createRangeInput,
   createSourceInput,
   describeLanguages,
+  getAllowedNamespaces,
   getBudget,
   getRange,
   readOrExplain,
@@ -28,9 +29,16 @@ const maxSeries = 60;
 /** Explains a result without samples. */
 export const noData = 'No data, which is not the same as zero or healthy. The metric or a label may have another name.';
 
-/** Creates the tool that runs a metric query in a source's own language. Undefined if no source can. */
+/**
+ * Creates the tool that runs a metric query in a source's own language. A project can query a shared source only if the
+ * source limits the query to the project's namespaces.
+ *
+ * @returns Undefined if no source can be queried.
+ */
 export function createMetricQueryTool(context: ToolContext): AgentTool | undefined {
-  const sources = selectSources(context, 'queryMetrics');
+  const sources = selectSources(context, 'queryMetrics').filter(
+    (source) => source.canLimitMetrics || getAllowedNamespaces(context, source) === undefined,
+  );
   if (sources.length === 0) return undefined;
   const input = z.strictObject({
     source: createSourceInput(sources),
@@ -38,6 +46,7 @@ export function createMetricQueryTool(context: ToolContext): AgentTool | undefin
     ...createRangeInput(maxMinutes),
   });
   const { isPermitted } = context.subject.scope;
+  // A query without a limit can return other projects' series by accident. Leaving those out is no access control.
   const isVisible = ({ labels }: Series) => {
     const namespace = labels.exported_namespace ?? labels.namespace ?? labels.kube_namespace ?? labels.Namespace;
     // CloudWatch has namespaces too, such as `AWS/RDS`.
@@ -51,11 +60,14 @@ export function createMetricQueryTool(context: ToolContext): AgentTool | undefin
       const from = `metrics from ${source.name}: ${query}`;
       const range = getRange(context, window);
       return readOrExplain(from, async () => {
-        const result = await source.queryMetrics({ query, range, budget: getBudget(context) });
+        const allowedNamespaces = getAllowedNamespaces(context, source);
+        const result = await source.queryMetrics({ query, range, allowedNamespaces, budget: getBudget(context) });
         const visible = result.series.filter(isVisible);
         const text = renderSeries(visible, range);
         return toSourceResult({ type: text === undefined ? 'notice' : 'cluster', from }, result, [
           visible.length < result.series.length && "Series of namespaces outside the incident's project are not shown.",
+          allowedNamespaces !== undefined &&
+            "Only series whose `namespace` label is in the incident's project were read.",
           text ?? noData,
         ]);
       });

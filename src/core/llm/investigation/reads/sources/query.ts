@@ -21,6 +21,12 @@ export type SourceWith<Method extends keyof EvidenceReader> = EvidenceClient & P
 export const selectSources = <Method extends keyof EvidenceReader>({ sources = [] }: ToolContext, method: Method) =>
   sources.filter((source): source is SourceWith<Method> => source[method] !== undefined);
 
+/** Returns the namespaces to which a query of this source must be limited, or undefined if it needs no limit. */
+export const getAllowedNamespaces = (
+  { subject }: ToolContext,
+  source: EvidenceClient,
+): readonly string[] | undefined => (source.isProjectSource ? undefined : subject.scope.projectNamespaces);
+
 /** Builds the parameter that selects one of the sources, of which there is at least one. A single one is the default. */
 export function createSourceInput<Source extends EvidenceClient>(sources: readonly Source[]): z.ZodType<Source> {
   const names = z.enum(sources.map(({ name }) => name));
