@@ -243,7 +243,7 @@ const specs = {
   'probe-worker': {
     steps: ['process-probe-job'],
     timeoutSeconds: 300,
-    reads: ['manifests', 'schedules', 'probeRuns', 'enhancements', 'settings', 'tenants'],
+    reads: ['manifests', 'schedules', 'probeRuns', 'enhancements', 'settings', 'tenants', 'retentionCursor'],
     writes: ['schedules', 'probeRuns', 'enhancements'],
     unusedActions: ['s3:GetObject', 's3:ListBucket'],
   },

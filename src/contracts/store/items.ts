@@ -299,6 +299,16 @@ export type ConnectionLookup = z.infer<typeof ConnectionLookup>;
 /** The UTC day on which a tenant's audit logs were last anchored, and the time from which the next run continues. */
 export const AuditAnchor = z.strictObject({ tenant: z.string(), day: z.string(), at: Instant });
 
+/** What the sweep has seen of the clock. */
+export const RetentionClock = z.strictObject({
+  readAt: Instant,
+  /** The first reading after the last jump. */
+  steadySince: Instant,
+  /** The time that the clock has skipped, which does not count toward the age of data. */
+  lagSeconds: z.number().min(0),
+});
+export type RetentionClock = z.infer<typeof RetentionClock>;
+
 /** The position that pruning, or another part of the sweep, has reached in one of a tenant's indexes. */
 export const RetentionCursor = z.strictObject({ tenant: z.string(), cursor: z.string().max(8192) });
 

@@ -14,6 +14,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { indexes } from '../platform/store/keys.ts';
 import { iterateList, loadItem } from '../platform/store/read.ts';
+import { readRetentionTime } from '../platform/store/retention-time.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { SweepShare } from '../platform/store/visit-in-turn.ts';
 import { buildEscalation } from './escalation.ts';
@@ -25,6 +26,7 @@ type SweepPorts = Pick<Ports, 'store' | 'settings' | 'objects' | 'ids'>;
 /** Releases alerts whose silence has ended, reports missing heartbeats and deletes old records. */
 export async function sweepSuppressedAlerts(ports: SweepPorts, { tenant, now, isSpent }: SweepShare): Promise<void> {
   const { store } = ports;
+  const retentionTime = await readRetentionTime(store, tenant, now);
   let rules: SuppressionRules | undefined;
   for await (const listed of iterateList(store, schemas.suppressedAlert, {
     list: indexes.suppressedAlerts(tenant),
@@ -33,10 +35,11 @@ export async function sweepSuppressedAlerts(ports: SweepPorts, { tenant, now, is
     if (listed.value.dueAt > now || isSpent()) break;
     rules ??= await loadSuppressionRules(ports, tenant, now);
     if (listed.value.kind === 'heartbeat') await checkHeartbeat(ports, rules, listed, now);
-    else if (!isReleasable(listed.value)) await store.write([deleteItem(listed)]);
-    else if (!findSuppression(rules, listed.value, now)) await release(ports, listed, now);
+    else if (!isReleasable(listed.value)) {
+      if (listed.value.dueAt <= retentionTime) await store.write([deleteItem(listed)]);
+    } else if (!findSuppression(rules, listed.value, now)) await release(ports, listed, now);
   }
-  await pruneSilences(store, tenant, now);
+  await pruneSilences(store, tenant, retentionTime);
 }
 
 /** Many sources report only state changes, so the alert would otherwise never be seen again. */

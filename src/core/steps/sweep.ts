@@ -12,6 +12,7 @@ import { queueOverdueDeliveries } from '../notifications/channels/routing.ts';
 import { listTenants } from '../platform/access/tenancy/tenants.ts';
 import { anchorLogs } from '../platform/store/audit/anchor-logs.ts';
 import { indexes } from '../platform/store/keys.ts';
+import { readRetentionTime, saveClockReading } from '../platform/store/retention-time.ts';
 import { parseItem, schemas } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 import { queueDueProbes } from '../probes/services/schedule.ts';
@@ -40,6 +41,7 @@ export const sweep = defineStep({
     const now = clock.now();
     // A part whose work grows with the number of incidents must stop once its share is spent.
     const parts: Record<string, (share: SweepShare) => Promise<unknown>> = {
+      clock: () => saveClockReading(store, tenant, now),
       probes: () => queueDueProbes(ports, tenant),
       // The turn of a workflow that was lost has expired, and nothing else may pass it on.
       turns: () => passTurn(ports, { tenant, now }),
@@ -51,8 +53,8 @@ export const sweep = defineStep({
       suppressed: (share) => sweepSuppressedAlerts(ports, share),
       anchors: () => anchorLogs(store, tenant, now),
       emails: async (share) => (skipEmails ? 0 : redeliver(ports, share, 'emails')),
-      retention: () => applyRetention(ports, tenant, now),
-      history: (share) => pruneHistory(ports, tenant, now, share.isSpent),
+      retention: async () => applyRetention(ports, tenant, await readRetentionTime(store, tenant, now)),
+      history: async (share) => pruneHistory(ports, tenant, await readRetentionTime(store, tenant, now), share.isSpent),
     };
     const seconds = partSeconds / (await listTenants(store, tenant)).length;
     const errors: unknown[] = [];

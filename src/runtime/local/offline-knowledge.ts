@@ -16,6 +16,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import type { Store } from '../../core/platform/ports/storage.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { loadItem } from '../../core/platform/store/read.ts';
+import { readRetentionTime } from '../../core/platform/store/retention-time.ts';
 import { schemas } from '../../core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../core/platform/store/settings.ts';
 import type { RoutePorts } from '../../core/routes/handler.ts';
@@ -85,7 +86,8 @@ export async function withOfflineKnowledge<T>(
       knowledge: own(createSqliteKnowledgeIndex(locate(layout.knowledge))),
       knowledgeJobs: jobs.ports.knowledgeJobs,
     };
-    if (access === 'write') await ports.uploads.removeExpired(clock.now());
+    if (access === 'write')
+      await ports.uploads.removeExpired(await readRetentionTime(store, defaultTenant, clock.now()));
     const wait: KnowledgeClient['wait'] = async (work) => {
       const queue = jobs.queues[work];
       if (queue.nextVisible() === undefined)

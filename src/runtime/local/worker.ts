@@ -9,6 +9,7 @@ import { getExpiryCutoffs } from '../../core/incidents/retention/expire.ts';
 import { queueForChannels } from '../../core/notifications/channels/routing.ts';
 import { forEachTenant, listTenants } from '../../core/platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
+import { readRetentionTime } from '../../core/platform/store/retention-time.ts';
 import { parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
@@ -129,7 +130,7 @@ export function createWorker(options: WorkerOptions): Worker {
             sweptAt = now;
             areEmailsDue = true;
             await forEachTenant(ports.store, options.tenant, (tenant) => sweepTenant(options, tenant));
-            await options.removeExpiredUploads(now);
+            await options.removeExpiredUploads(await readRetentionTime(ports.store, options.tenant, now));
           }),
         );
       // Runs may overlap, so that a slow cluster does not delay the others.
@@ -176,7 +177,8 @@ async function sweepTenant({ ports, trimExecutions }: WorkerOptions, tenant: str
   try {
     await sweep.run(withYieldingWrites(ports), { tenant, skipEmails: true });
   } finally {
-    const { evidence: before } = await getExpiryCutoffs(ports.settings, tenant, ports.clock.now());
+    const retentionTime = await readRetentionTime(ports.store, tenant, ports.clock.now());
+    const { evidence: before } = await getExpiryCutoffs(ports.settings, tenant, retentionTime);
     while (before !== undefined && trimExecutions(tenant, before) > 0) await setImmediate();
   }
 }

@@ -62,6 +62,8 @@ export interface TestServer {
   readonly mailbox: EmailMessage[];
   now(): string;
   advance(seconds: number): void;
+  /** Advances the time as if the server had been running. Retention takes a long `advance` for a jump of the clock. */
+  age(seconds: number): void;
   /** Runs jobs until none is due. */
   drain(): Promise<void>;
   /** Runs jobs and advances virtual time until `probe` returns a value. Throws if it never does. */
@@ -213,6 +215,10 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     now: () => now,
     advance(seconds) {
       now = addSeconds(now, seconds);
+    },
+    age(seconds) {
+      now = addSeconds(now, seconds);
+      database.run('DELETE FROM records WHERE type = ?', schemas.retentionClock.type);
     },
     drain,
     async until(description, probe) {

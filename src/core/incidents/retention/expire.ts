@@ -40,17 +40,18 @@ export async function getExpiryCutoffs(settings: Ports['settings'], tenant: stri
 /**
  * Completes erasures, and deletes a tenant's expired evidence, incidents and other records.
  *
+ * @param retentionTime - The result of `readRetentionTime`, from which the age of data is measured.
  * @throws The first error, after the other stages have run.
  */
-export async function applyRetention(ports: RetentionPorts, tenant: string, now: Instant): Promise<void> {
+export async function applyRetention(ports: RetentionPorts, tenant: string, retentionTime: Instant): Promise<void> {
   const { clock, store, settings } = ports;
-  const cutoffs = await getExpiryCutoffs(settings, tenant, now);
-  const startedAt = clock.now();
+  const cutoffs = await getExpiryCutoffs(settings, tenant, retentionTime);
+  const now = clock.now();
   const seconds = budgetSeconds / ((await loadTenants(store, tenant)).items.length + 1);
   const deferred = iterateDeferred(ports, tenant, cutoffs.evidence ?? immediately, now);
   const stages = [
     async () => (await deferred.next()).value ?? 0,
-    () => deleteAgedRecords(ports, tenant, { ...cutoffs, expiry: now }),
+    () => deleteAgedRecords(ports, tenant, { ...cutoffs, expiry: retentionTime }),
     async () => (cutoffs.evidence ? visitNext(ports, tenant, cutoffs.evidence) : 0),
     async () => (cutoffs.incident ? deleteIncidents(ports, tenant, cutoffs.incident, now) : 0),
   ];
@@ -58,7 +59,7 @@ export async function applyRetention(ports: RetentionPorts, tenant: string, now:
   for (const runPage of stages) {
     try {
       let count = await runPage();
-      while (count > 0 && secondsBetween(startedAt, clock.now()) < seconds) count = await runPage();
+      while (count > 0 && secondsBetween(now, clock.now()) < seconds) count = await runPage();
     } catch (error) {
       errors.push(error);
     }

@@ -130,6 +130,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   killSwitch: single('tenant'),
   anchor: single('tenant'),
   restore: single('tenant'),
+  retentionClock: single('tenant'),
   retentionCursor: single('tenant'),
   llmTurns: single('tenant'),
   uploadUsage: single('tenant'),

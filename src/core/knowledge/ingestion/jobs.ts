@@ -13,6 +13,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { indexes, keys } from '../../platform/store/keys.ts';
 import { parseList } from '../../platform/store/read.ts';
+import { readRetentionTime } from '../../platform/store/retention-time.ts';
 import { createItem, deleteItem, schemas } from '../../platform/store/schemas.ts';
 
 type JobPorts = Pick<Ports, 'clock' | 'store' | 'uploads' | 'knowledgeJobs'>;
@@ -75,8 +76,9 @@ export async function enqueueDocument(
 /** Deletes a few expired jobs. Every job calls this when it ends, so old ones cannot accumulate. */
 export async function pruneJobs({ store, clock }: JobPorts, tenant: string): Promise<void> {
   const { items } = await store.queryIndex({ list: indexes.knowledgeJobs(tenant), limit: 5 });
+  const retentionTime = await readRetentionTime(store, tenant, clock.now());
   for (const job of parseList(schemas.knowledgeJob, items))
-    if (secondsBetween(job.value.updatedAt, clock.now()) > retentionSeconds) await store.write([deleteItem(job)]);
+    if (secondsBetween(job.value.updatedAt, retentionTime) > retentionSeconds) await store.write([deleteItem(job)]);
 }
 
 /** Returns a job without its internal state. */

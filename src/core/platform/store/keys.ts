@@ -170,6 +170,7 @@ export const keys = {
   llmQueuedReview: (tenant: string, position: string) =>
     buildKey(llmBudgetPartition(tenant, 'turns'), `${prefixes.llmQueuedReview}${position}`),
   anchor: (tenant: string) => buildKey(`${tenant}#ANCHOR`, 'ANCHOR'),
+  retentionClock: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'CLOCK'),
   retentionCursor: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'RETENTION'),
   sweepCursor: (tenant: string, part: string) => buildKey(`${tenant}#RETENTION`, `SWEEP#${part}`),
   retentionDeferral: (tenant: string, cutoff: string, incident: string) =>

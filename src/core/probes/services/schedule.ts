@@ -7,6 +7,7 @@ import { isJobOverdue } from '../../platform/common/job-timeout.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { keys, prefixes } from '../../platform/store/keys.ts';
 import { listItems } from '../../platform/store/read.ts';
+import { readRetentionTime } from '../../platform/store/retention-time.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { listManifests } from './manifests.ts';
 import { listRuns, loadRun, loadState, type ManifestRef, toRunFailure } from './reports.ts';
@@ -49,10 +50,11 @@ function isDue(
 
 /** Returns the time before which runs have expired. */
 export async function getRetentionCutoff(
-  { settings, clock }: Pick<Ports, 'settings' | 'clock'>,
+  { store, settings, clock }: Pick<Ports, 'store' | 'settings' | 'clock'>,
   tenant: string,
 ): Promise<Instant> {
-  return addSeconds(clock.now(), -(await settings.read(tenant, 'probes')).value.retentionDays * 86_400);
+  const { retentionDays } = (await settings.read(tenant, 'probes')).value;
+  return addSeconds(await readRetentionTime(store, tenant, clock.now()), -retentionDays * 86_400);
 }
 
 async function hasExpiredRuns(ports: Pick<Ports, 'store' | 'settings' | 'clock'>, ref: ManifestRef): Promise<boolean> {

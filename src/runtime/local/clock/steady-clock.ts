@@ -27,7 +27,7 @@ const hourMs = 60 * minuteMs;
 const slowRate = 0.9;
 /** Catching up with more would take over 20 hours, in which windows and schedules would be off. */
 const maxLeadMs = 2 * hourMs;
-/** A larger step forward is probably wrong. Following it would expire all tokens and delete old incidents. */
+/** A larger step forward is probably wrong. Following it would expire all tokens and approval requests. */
 const maxJumpMs = 30 * 24 * hourMs;
 const doubtMs = hourMs;
 

@@ -98,7 +98,7 @@ test('each tenant has its own retention period', async () => {
     return (await server.ports.store.query({ pk, prefix: prefixes.receipt })).items.length > 0;
   };
   const findKeptAfter = async (days: number) => {
-    server.advance(days * 86_400);
+    server.age(days * 86_400);
     await server.drain();
     return {
       primary: await hasReceipts('default', request.incident),

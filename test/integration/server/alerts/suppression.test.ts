@@ -13,7 +13,8 @@ test('lists an alarm that only drives scaling instead of opening an incident', a
   await server.pass(120);
   expect(await server.incidents()).toEqual([]);
   expect((await server.get('suppressed-alerts?q=scaling')).items).toMatchObject([{ kind: 'filter', count: 1 }]);
-  await server.pass(7 * 86_400);
+  server.age(7 * 86_400);
+  await server.drain();
   expect((await server.get('suppressed-alerts')).items).toEqual([]);
 });
 

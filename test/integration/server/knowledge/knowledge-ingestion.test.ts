@@ -237,7 +237,7 @@ test("rejects large bodies, viewers and another tenant's parts", async () => {
 test('jobs are kept for 30 days', async () => {
   const { server, add, call } = await setUp();
   await add({ 'a.md': page('disk') });
-  server.advance(31 * 24 * 3600);
+  server.age(31 * 24 * 3600);
   await add({ 'b.md': page('cpu') });
   expect((await call('GET', 'jobs')).items).toMatchObject([{ files: [{ path: 'b.md' }] }]);
 });

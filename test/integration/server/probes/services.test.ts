@@ -174,7 +174,7 @@ test('runs follow the interval, never overlap and expire', async () => {
   expect(server.rowCounts().report_files).toBe(11);
 
   await save(services, null);
-  server.advance(14 * 86_400);
+  server.age(14 * 86_400);
   await pass(1);
   expect([(await listRuns()).items, server.rowCounts().report_files]).toEqual([[], 0]);
 });

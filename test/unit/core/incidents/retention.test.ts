@@ -63,7 +63,7 @@ const listEvidenceDigests = (log: readonly AuditEntry[]): string[] =>
       : [],
   );
 async function sweepAfter(server: HttpTestServer, seconds: number): Promise<void> {
-  server.advance(seconds + 60);
+  server.age(seconds + 60);
   await server.drain();
 }
 /** Row counts of the tables that retention must not change. */
@@ -109,7 +109,7 @@ describe('after the retention period', () => {
       'META',
     );
     if (storedIncident === undefined) throw new Error('incident not found');
-    server.advance(100 * day);
+    server.age(100 * day);
     await server.ports.store.write([
       updateItem(schemas.incident, storedIncident, { ...storedIncident.value, updatedAt: server.now() }),
     ]);
@@ -257,6 +257,19 @@ describe('with many ended incidents', () => {
   });
 });
 
+test('a clock that jumps forward deletes nothing', async () => {
+  const server = await setupRecoveredIncident();
+  const listRecords = () => server.database.all('SELECT pk, sk FROM records');
+  const records = listRecords();
+  const { objects, executions } = server.rowCounts();
+  for (const seconds of [400 * day, 1800, 1800, 1800]) {
+    server.advance(seconds);
+    await server.drain();
+  }
+  expect(listRecords()).toEqual(expect.arrayContaining(records));
+  expect(server.rowCounts()).toMatchObject({ objects, executions });
+});
+
 test('deletes expired idempotency keys', async () => {
   const server = await startTestServer();
   const count = async () => (await server.ports.store.queryIndex({ list: indexes.idempotency(tenant) })).items.length;
@@ -310,7 +323,7 @@ test('storage stops growing at a steady rate of alerts, apart from what is kept'
   await sendCommand(server, unreadable?.id ?? '', 'close');
   async function runDays(count: number) {
     for (let n = 0; n < count; n++) {
-      server.advance(day);
+      server.age(day);
       await server.drain();
       await handleAlert(server, `seen at ${server.now()}`);
     }
