@@ -2,6 +2,7 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { defineRequestTask, maxCheapBytes } from '../platform/common/parser-task.ts';
 import { parseDelivery, previewPayload, type RawDelivery, redactPayload, validateDelivery } from './parse-delivery.ts';
+import { estimateFootprint } from './quota.ts';
 
 type Payload = Pick<RawDelivery, 'bytes' | 'contentType'>;
 
@@ -11,10 +12,10 @@ const isCheap = ({ bytes, mapping }: Payload & Pick<RawDelivery, 'mapping'>): bo
 
 function countAlerts(delivery: RawDelivery) {
   const { alerts, ignored } = validateDelivery(delivery);
-  return { alerts: alerts.length, ignored };
+  return { alerts: alerts.length, ignored, footprint: estimateFootprint(delivery.bytes, alerts) };
 }
 
-/** See the functions that they call. `validate` returns only the number of alerts, and what is ignored. */
+/** See the functions that they call. `validate` returns only the number of alerts, their footprint, and what is ignored. */
 export const deliveryTasks = {
   validate: defineRequestTask('validate-delivery', countAlerts, isCheap),
   parse: defineRequestTask(

@@ -15,6 +15,8 @@ export const QueuedDelivery = Delivery.extend({
   /** The webhook's mapping when the delivery was accepted. */
   mapping: z.string().optional(),
   unreadable: z.string().optional(),
+  /** Set with `unreadable` when the delivery reports that its webhook is over its quota. It then has no body. */
+  isOverQuota: z.literal(true).optional(),
   /** Set when the delivery reports that an SNS subscription started or ended. It then contains no alerts. */
   subscription: z.strictObject({ topic: z.string(), messageId: z.string(), active: z.boolean() }).optional(),
 });

@@ -21,11 +21,12 @@ export async function recordDeadLetter(
   problem: string,
   now: string,
 ): Promise<IngestResult> {
-  const { tenant, webhook, source } = delivery;
+  const { tenant, webhook, source, isOverQuota } = delivery;
   const { store } = ports;
   const reason = redactText(problem);
   const raw = await ports.objects.put(bytes);
-  const hash = sha256Hex(`unreadable/${webhook}`);
+  // A quota has its own incident, because nobody is notified of a delivery that joins an incident.
+  const hash = sha256Hex(`${isOverQuota ? 'quota' : 'unreadable'}/${webhook}`);
   const deadLetter: DeadLetter = {
     id: delivery.id,
     tenant,
@@ -63,7 +64,7 @@ export async function recordDeadLetter(
     const opened = {
       id: incident,
       tenant,
-      title: `Unreadable alerts from webhook ${webhook}`,
+      title: isOverQuota ? `Webhook ${webhook} is over its quota` : `Unreadable alerts from webhook ${webhook}`,
       source,
       webhook,
       cluster: delivery.cluster,

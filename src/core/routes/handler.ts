@@ -17,6 +17,7 @@ import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
 import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
+import type { WebhookQuota } from '../alerts/quota.ts';
 import { assertTenantWide } from '../platform/access/tenancy/projects.ts';
 import { bindBulkheads, scopeRequestPorts } from '../platform/access/tenancy/scoped-ports.ts';
 import { assertNotSuspended, assertPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
@@ -147,6 +148,8 @@ export interface ApiRequest {
   reserveMemory?: (bytes: number) => void;
   /** Absent if a gateway limits the request rate instead. */
   limitRate?: RateLimiter;
+  /** Set for the route that receives alerts. */
+  chargeQuota?: WebhookQuota;
 }
 /**
  * Reads the body of a webhook request, once the handler has checked the headers. A second call returns the same body,
@@ -170,7 +173,7 @@ export interface ApiResponse<Body = unknown, Status extends number = number> {
 }
 
 /** What every handler receives. */
-interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'reserveMemory' | 'limitRate'> {
+interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'reserveMemory' | 'limitRate' | 'chargeQuota'> {
   params: Params;
   /** The body as it was sent. */
   bytes: Uint8Array;

@@ -3,16 +3,10 @@ import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { toMillis } from '../../contracts/common/time.ts';
 import type { Ports } from '../platform/ports/ports.ts';
+import type { SharedCounter } from '../platform/ports/storage.ts';
 import type { ApiRequest, RateLimiter } from './handler.ts';
 
 const windowMs = 60_000;
-
-/**
- * Adds one to a count that several processes share, which may be discarded after `expiresMs`.
- *
- * @returns The new count, or undefined if it is unavailable. The process then uses its own count.
- */
-export type SharedCounter = (key: string, expiresMs: number) => Promise<number | undefined>;
 
 /** Counts the requests of each authenticated caller per clock minute, against `workflow.requestsPerMinute`. */
 export function createRateLimiter(
@@ -36,7 +30,7 @@ export function createRateLimiter(
     const ownCount = ++counter.count;
     const limit = await counter.limit;
     if (limit === undefined) return;
-    const count = (await countShared?.(`${window}${key}`, now + windowMs)) ?? ownCount;
+    const count = (await countShared?.(`${window}${key}`, now + windowMs, 1)) ?? ownCount;
     if (count <= limit) return;
     const retryAfterSeconds = Math.ceil((windowMs - (now % windowMs)) / 1000);
     throw new MendgateError(

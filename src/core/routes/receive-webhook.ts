@@ -7,6 +7,7 @@ import { parseSnsMessage, verifyWebhookSecret } from '../alerts/authenticate.ts'
 import { decompressBody } from '../alerts/decompress.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
+import { estimateFootprint, type Footprint } from '../alerts/quota.ts';
 import { isSubscriptionChangeRecorded } from '../incidents/subscription-change.ts';
 import { isSuspended } from '../platform/access/tenancy/tenants.ts';
 import { runTask } from '../platform/common/parser-task.ts';
@@ -49,14 +50,17 @@ async function handleSubscriptionChange(
 
 /**
  * Receives webhook deliveries. Only a signed body is read before its sender is authenticated. 202 is returned only after the delivery is
- * queued. An authenticated delivery that is rejected is queued as a dead letter before the error is returned.
+ * queued. An authenticated delivery that is rejected is queued as a dead letter before the error is returned. Both
+ * count against the webhook's quota, and neither is stored beyond it.
  */
 export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
   'receive-webhook': async (ports, request) => {
     const source = AlertSource.safeParse(request.params.source);
     const webhookId = request.params.webhook;
-    const webhook = (await loadItem(ports.store, schemas.webhook, keys.webhook(webhookId)))?.value;
-    if (!source.success || webhook?.source !== source.data || webhook.status !== undefined) throw unauthorizedError();
+    const stored = await loadItem(ports.store, schemas.webhook, keys.webhook(webhookId));
+    if (stored === undefined) throw unauthorizedError();
+    const webhook = stored.value;
+    if (!source.success || webhook.source !== source.data || webhook.status !== undefined) throw unauthorizedError();
     const { auth, tenant } = webhook;
     const { headers, query } = request;
     const isSigned = auth.kind === 'sns' || auth.kind === 'signature';
@@ -87,6 +91,14 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
       ...delivery,
       bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64'),
     });
+    const chargeQuota = async (footprint: Footprint): Promise<void> => {
+      const refusal = await request.chargeQuota?.({ id: webhook.id, revision: stored.rev }, footprint);
+      if (refusal === undefined) return;
+      const { error, shouldReport } = refusal;
+      const report: QueuedDelivery = { ...delivery, isOverQuota: true, unreadable: `${error.message}. ${error.hint}` };
+      if (shouldReport) await ports.alerts.send(JSON.stringify(report));
+      throw error;
+    };
     if (message !== undefined && message.Type !== 'Notification')
       return { status: 202, body: await handleSubscriptionChange(ports, message, encode()) };
     // A delivery that the sender did not finish is not reported, but one that is too large is.
@@ -100,13 +112,18 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
       await request.limitRate?.('webhook', webhook);
       if (tooLarge) throw tooLarge;
       bytes = await decompressBody(bytes, headers['content-encoding'], request.reserveMemory);
-      const parsed = await runTask(ports.parser, tenant, deliveryTasks.validate, { ...delivery, bytes });
+      const { footprint, ...parsed } = await runTask(ports.parser, tenant, deliveryTasks.validate, {
+        ...delivery,
+        bytes,
+      });
+      await chargeQuota(footprint);
       await ports.alerts.send(JSON.stringify(encode()));
       return { status: 202, body: { delivery: delivery.id, ...parsed } };
     } catch (thrown) {
       const error = toMendgateError(thrown);
-      if (isReported(error))
-        await ports.alerts.send(JSON.stringify({ ...encode(), unreadable: truncateText(error.message, 1000) }));
+      if (!isReported(error)) throw error;
+      await chargeQuota(estimateFootprint(bytes));
+      await ports.alerts.send(JSON.stringify({ ...encode(), unreadable: truncateText(error.message, 1000) }));
       throw error;
     }
   },

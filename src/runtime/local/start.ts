@@ -5,7 +5,7 @@ import { openDemoCluster } from '../../adapters/demo/index.ts';
 import type { DemoMonitor } from '../../adapters/demo/monitor.ts';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
 import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
-import { assertRoomForKnowledge, withSpareSpace } from '../../adapters/filesystem/disk-check.ts';
+import { assertRoomForKnowledge, getFreeBytes, withSpareSpace } from '../../adapters/filesystem/disk-check.ts';
 import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
@@ -249,6 +249,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
         getConfig: () => siteInfo,
         installation: { command: options.command, ...options.installation },
         getDiskProblem: disk.getProblem,
+        getFreeBytes: () => getFreeBytes(directory.path),
         findPendingWrite: pendingWrites.find,
         ...(sso && { sso }),
         ...(hasEmail && { sendSignInEmail: createSignInMailer(email, onError) }),

@@ -7,6 +7,8 @@ import { currentUserHandlers } from '../../../src/core/routes/users.ts';
 import { openIncident } from '../../../src/core/steps/open-incident.ts';
 import { createRouteHandler } from '../../../src/runtime/aws/handlers/http.ts';
 import { createQueueHandler } from '../../../src/runtime/aws/handlers/queue.ts';
+import { createEnvironmentReader } from '../../../src/runtime/aws/ports/factory.ts';
+import { getWebhookQuota } from '../../../src/runtime/aws/rate-limit.ts';
 import { dynoxideSkipReason } from '../../support/fakes/dynoxide.ts';
 import { startSqs } from '../../support/fakes/fauxqs.ts';
 import { captureLogs, httpEvent } from '../../support/functions/helpers.ts';
@@ -37,12 +39,16 @@ describe.skipIf(dynoxideSkipReason !== undefined)('functions under load', () => 
     await deployment.close();
   });
 
-  async function callNewInstance(sub: string, table = 'counts') {
+  async function setUpEnvironment(table = 'counts') {
     const { client, table: INCIDENTS_TABLE } = deployment.dynamo;
     vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${(await client.config.endpoint?.())?.port}`);
     for (const name of ['AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) vi.stubEnv(name, 'local');
     vi.stubEnv('AWS_PROFILE', undefined);
-    const env = { INCIDENTS_TABLE, REQUEST_COUNTS_TABLE: table, DEFAULT_CONFIG: config };
+    return { INCIDENTS_TABLE, REQUEST_COUNTS_TABLE: table, DEFAULT_CONFIG: config };
+  }
+
+  async function callNewInstance(sub: string, table?: string) {
+    const env = await setUpEnvironment(table);
     const handler = createRouteHandler([currentUserHandlers], deployment.factories, env);
     return handler(httpEvent({ routeKey: 'GET /api/v1/me', claims: { iss: issuer, sub } }));
   }
@@ -51,6 +57,20 @@ describe.skipIf(dynoxideSkipReason !== undefined)('functions under load', () => 
     for (let n = 0; n < 10; n++) expect((await callNewInstance('ada')).statusCode).toBe(200);
     expect(await callNewInstance('ada')).toMatchObject({ statusCode: 429, headers: { 'retry-after': '24' } });
     expect((await callNewInstance('bob')).statusCode).toBe(200);
+  });
+
+  test("instances share a webhook's quota, and only one reports that it is used up", async () => {
+    const env = await setUpEnvironment();
+    const charge = (id: string, mebibytes: number) =>
+      getWebhookQuota(createEnvironmentReader(env))(
+        { id, revision: 1 },
+        { bytes: mebibytes * 1024 ** 2, subjects: [] },
+      );
+    expect(await charge('noisy', 600)).toBeUndefined();
+    expect(await charge('noisy', 600)).toMatchObject({ shouldReport: true });
+    expect(await charge('noisy', 600)).toMatchObject({ shouldReport: false });
+    expect(await charge('noisy', 400)).toBeUndefined();
+    expect(await charge('quiet', 600)).toBeUndefined();
   });
 
   test('serves requests while they cannot be counted', async () => {

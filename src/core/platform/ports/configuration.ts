@@ -38,6 +38,8 @@ export interface Site {
   installation?: Installation;
   /** Returns why nothing can be stored at the moment, if so. Absent unless the server has a disk. */
   getDiskProblem?(): string | undefined;
+  /** Returns the free space of the data directory. Absent unless the server has a disk. */
+  getFreeBytes?(): number;
   /** Returns where an item is kept if it is in effect but not in the database yet. Absent unless the server has a disk. */
   findPendingWrite?(key: Key): PendingPlace | undefined;
 }

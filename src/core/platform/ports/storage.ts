@@ -100,3 +100,10 @@ export interface AuditTrail {
    */
   append(entry: AuditEntry): Promise<void>;
 }
+
+/**
+ * Adds an amount to a count that several processes share, which may be discarded after `expiresMs`.
+ *
+ * @returns The new count, or undefined if it is unavailable. The process then uses its own count.
+ */
+export type SharedCounter = (key: string, expiresMs: number, amount: number) => Promise<number | undefined>;

@@ -14,7 +14,7 @@ import { recordRequest, startTimer } from '../../telemetry/telemetry.ts';
 import { authorizeRequest } from '../authorization.ts';
 import { type LambdaHandler, logError, parseEvent, withMiddleware } from '../middleware.ts';
 import { createLazyRuntime, type PortFactories, pickPorts } from '../ports/factory.ts';
-import { getRateLimiter } from '../rate-limit.ts';
+import { getRateLimiter, getWebhookQuota } from '../rate-limit.ts';
 import { telemetry } from '../telemetry.ts';
 
 const StringMap = z
@@ -125,6 +125,7 @@ export function createRouteHandler<G extends RouteGroup>(
       }
       const limitRate = getRateLimiter(getRuntime().environment);
       if (limitRate !== undefined) await applyRateLimit(limitRate, route, request);
+      if (route.group === 'receive-webhook') request.chargeQuota = getWebhookQuota(getRuntime().environment);
       return requireDeliverable(toHttpResult(await handle(ports as never, request)));
     } catch (cause) {
       const error = toMendgateError(cause);

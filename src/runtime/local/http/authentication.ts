@@ -1,6 +1,7 @@
 import type { Route } from '../../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { createWebhookQuota } from '../../../core/alerts/quota.ts';
 import { authenticateBearer, authenticateSession } from '../../../core/platform/access/auth/authenticate.ts';
 import { parseSessionCookie } from '../../../core/platform/access/auth/session-cookie.ts';
 import type { Ports } from '../../../core/platform/ports/ports.ts';
@@ -20,6 +21,7 @@ export type AuthMiddleware = (route: Route, request: Asked, handle: () => Promis
 export function createAuthMiddleware(ports: Pick<Ports, 'store' | 'clock' | 'site' | 'settings'>): AuthMiddleware {
   const { store, clock, site } = ports;
   const limitRate = createRateLimiter(ports);
+  const chargeQuota = createWebhookQuota(ports);
   const resolveUser = async (route: Route, request: Asked): Promise<Principal> => {
     const { authorization, cookie } = request.headers;
     const session = authorization === undefined ? parseSessionCookie(cookie) : undefined;
@@ -31,6 +33,7 @@ export function createAuthMiddleware(ports: Pick<Ports, 'store' | 'clock' | 'sit
     if (route.group === 'session' && route.auth === 'none') assertSameOrigin(request.headers, site.getConfig().url);
     if (route.auth === 'user') request.user = await resolveUser(route, request);
     await applyRateLimit(limitRate, route, request);
+    if (route.group === 'receive-webhook') request.chargeQuota = chargeQuota;
     return handle();
   };
 }
