@@ -31,7 +31,10 @@ function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRule
   const asking = findAskingRule(policy, facts);
   if (asking !== undefined) return conclude('needs_approval', describeAskingRule(asking));
   if (waiver === undefined)
-    return conclude('needs_approval', record.setback ?? 'the failure is novel: this fix has too few successes for it here');
+    return conclude(
+      'needs_approval',
+      record.setback ?? 'the failure is novel: this fix has too few successes for it here',
+    );
   const exception = doubt ?? findException(decision, autonomy, input);
   return exception === undefined ? conclude('allow', waiver) : conclude('needs_approval', exception);
 }
