@@ -30,6 +30,11 @@ const configure =
     recovery: { ...defaults.recovery, checkIntervalSeconds: 120, stabilityWindowSeconds: 60 },
     learning: { ...defaults.learning, suggestAutonomy: { successRate: 0.5, confidenceLevel: 0.7 } },
     autonomy: { ...defaults.autonomy, ...autonomy },
+    // A submitted error has no severity, so the rule for critical incidents would always ask.
+    policy: {
+      ...defaults.policy,
+      conditions: defaults.policy.conditions.map((rule) => ({ ...rule, mayBeWaived: true })),
+    },
   });
 
 const get = async (server: HttpTestServer, path: string) => (await server.send('GET', path, { as: 'vera' })).body;

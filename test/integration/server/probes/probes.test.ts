@@ -172,7 +172,7 @@ test('separates root causes from their effects, and only reads from Docker', asy
     'files log.disk-full',
     'wiki probe.external-only',
   ]);
-  expect(report.summary).toMatchObject({ failed: 5, degraded: 1, unknown: 1, safeActions: 1, needsReview: 2 });
+  expect(report.summary).toMatchObject({ failed: 5, degraded: 1, unknown: 1, safeActions: 0, needsReview: 3 });
   expect(docker.writes).toEqual([]);
   const screens = report.issues.map((issue) => formatIssue(issue, { total: 4, width: 80, directory: '.' }));
   await expect(`${screens.join('\n\n')}\n`).toMatchFileSnapshot('../../../fixtures/probe-review-screens.txt');
