@@ -246,6 +246,6 @@ test('a step forward of the clock does not count as time in which the target was
     async () => JSON.stringify(await server.get(path)).match(/checks have passed/) ?? undefined,
   );
   await server.pass(3600);
-  expect(JSON.stringify(await server.get(path))).toContain('passed for 20 s of 60 s');
+  expect(JSON.stringify(await server.get(path))).toContain('passed for 10 s of 60 s');
   await server.reach('recovered');
 });

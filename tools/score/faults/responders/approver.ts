@@ -22,7 +22,7 @@ import type { Claim, OfferedPlan, Outage, Response } from './responder.ts';
 /** No plan is approved later than this after the first alert. The wait for a disturbance does not count. */
 const timeLimitMs = 480_000;
 
-/** A trial waits until this long after the last approval for an open or inconclusive verification to end. */
+/** A trial waits until this long after the last approval or disturbance for an open or inconclusive verification to end. */
 const verdictLimitMs = 600_000;
 
 /** The evidence is saved this long after the first alert, even without a diagnosis. */
@@ -230,9 +230,10 @@ export async function approvePlans(
 
   function isOver(): boolean {
     const now = Date.now();
-    if (isVerdictOpen && now < (response.plans.at(-1)?.decidedAt ?? 0) + verdictLimitMs) return false;
-    // The last two thirds of the watch decide whether the application is healthy, so they must be calm.
     const disturbance = schedule?.disturbances.findLast((item) => item.start <= now);
+    const calmSince = Math.max(response.plans.at(-1)?.decidedAt ?? 0, disturbance?.end ?? 0);
+    if (isVerdictOpen && now < calmSince + verdictLimitMs) return false;
+    // The last two thirds of the watch decide whether the application is healthy, so they must be calm.
     if (disturbance && now < disturbance.end + settleMs + (watchMs * 2) / 3) return false;
     const idleMs = now - Math.max(activeAt, response.claims.at(-1)?.at ?? 0);
     const staysHealthy = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
