@@ -50,7 +50,7 @@ function isRedundant(trend: Trend, failures: readonly Trend[]): boolean {
   const getSubject = ({ indicator: { kind, resource } }: Trend) =>
     kind === 'requests' && resource && formatResource(resource);
   const subject = getSubject(trend);
-  if (!subject || trend.before !== 'good') return false;
+  if (!subject || trend.indicator.relation !== 'affected' || trend.before !== 'good') return false;
   return failures.some((other) => other.before === 'bad' && getSubject(other) === subject);
 }
 
