@@ -16,12 +16,13 @@ const listIndexes = (length: number): number[] => Array.from({ length }, (_, ind
 /** The indexes of worlds by their seed. Each has shown a different defect. */
 const regressions = {
   1: [68, 85, 97, 110, 131, 171, 210, 293, 298],
-  31: [229, 1139, 2154, 4018, 4088],
+  31: [229, 1139, 2154, 4018, 4088, 9689],
   32: [3099, 3175, 3509],
   33: [498],
   52712: [1561, 2680, 2773, 3521],
-  52713: [626],
-  52714: [274],
+  52711: [336],
+  52713: [626, 3120],
+  52714: [274, 4936],
   84617: [1297, 2450, 2945, 3109, 3594],
 };
 const sample = [
