@@ -44,12 +44,56 @@ export const SafetyRuleId = z.enum([
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 
+/**
+ * What Mendgate knows about a change. Only its structure makes it `routine`, and only a known harm makes it a `danger`.
+ * Everything else is `not_checked`.
+ */
+export const SafetyLevel = z.enum(['routine', 'not_checked', 'danger']);
+export type SafetyLevel = z.infer<typeof SafetyLevel>;
+
+/** The names that users see for the levels. */
+export const safetyLevelLabels: Readonly<Record<SafetyLevel, string>> = {
+  routine: 'Routine',
+  not_checked: 'Not checked',
+  danger: 'Known danger',
+};
+
 /** A risk that the safety check found in a plan, in complete sentences. */
 export const SafetyWarning = z.strictObject({
   rule: z.string(),
   message: z.string(),
+  /** Set if the harm is known. The message then says what can be lost. Any other warning is "not checked". */
+  isDanger: z.literal(true).optional(),
   /** Set if the approver must confirm it separately. It is then also in the plan's `toConfirm`. */
   needsConfirmation: z.literal(true).optional(),
 });
 export type SafetyWarning = z.infer<typeof SafetyWarning>;
 nameSchema({ SafetyWarning }, 'A risk that the safety check found in a plan.');
+
+/** The result of the safety check, as sentences. Those that need a confirmation are also in the plan's `toConfirm`. */
+export interface SafetySummary {
+  /** The highest level of anything that the plan does. */
+  level: SafetyLevel;
+  /** The known harms, each with what can be lost. */
+  dangers: string[];
+  /** What the approver must judge, because Mendgate cannot. A changed value is quoted before and after. */
+  notChecked: string[];
+  /** The limits of the check that even a routine plan has, such as a migration that left no trace. */
+  notes: string[];
+}
+
+/** The parts of a plan that determine its level. */
+interface CheckedParts {
+  warnings?: readonly SafetyWarning[] | undefined;
+  unchecked?: readonly string[] | undefined;
+  inputs?: readonly unknown[] | undefined;
+}
+
+/** Sorts what the safety check found in a plan by level. A plan that still needs values has not been checked. */
+export function summarizeSafety({ warnings = [], unchecked = [], inputs }: CheckedParts): SafetySummary {
+  const dangers = warnings.filter(({ isDanger }) => isDanger).map(({ message }) => message);
+  const notChecked = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
+  const summary = { dangers, notChecked, notes: [...unchecked] };
+  if (dangers.length > 0) return { level: 'danger', ...summary };
+  return { level: notChecked.length > 0 || inputs !== undefined ? 'not_checked' : 'routine', ...summary };
+}
