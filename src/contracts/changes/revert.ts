@@ -4,6 +4,7 @@ import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 import { listCalls, patchActionId, sequenceActionId } from '../remediation/sequence.ts';
 import { FieldDiff } from './change.ts';
+import { Commit } from './commits.ts';
 
 /** The ids of the actions that undo a recorded change. */
 export const revertActionIds = { revert: 'change.revert', recreate: 'change.recreate' } as const;
@@ -41,6 +42,9 @@ export const listOtherParts = ({ id, params }: { id: string; params: Record<stri
 /** The annotation in which an author says why an object was changed. */
 export const changeCause = 'kubernetes.io/change-cause';
 
+/** The annotation with which a team marks one change as intended. Its value is the reason. */
+export const intendedAnnotation = 'mendgate.io/intended';
+
 /** A sign that a change did what its author wanted. `message` is a clause. */
 export const Intent = z.strictObject({ message: z.string(), advisesAgainstRevert: z.boolean() });
 export type Intent = z.infer<typeof Intent>;
@@ -52,8 +56,10 @@ export const ReversedChange = z.strictObject({
   revision: z.string().optional(),
   /** The CloudFormation stack whose update it is. */
   stack: z.string().optional(),
-  /** The `kubernetes.io/change-cause` of the changed objects, unless it is known to be about an earlier change. */
+  /** What its author stated in an annotation or a comment, unless it is known to be about an earlier change. */
   reason: z.string().optional(),
+  /** Its newest commits, with their authors and messages. They are shown to the approver, and decide nothing. */
+  commits: z.array(Commit).min(1).optional(),
   intent: Intent.optional(),
   /** A clause for each part of the release that the plan leaves in place. */
   omitted: z.array(z.string()).optional(),

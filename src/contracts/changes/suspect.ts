@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
-import { Intent, ReleasePart } from './revert.ts';
+import { Intent, ReleasePart, ReversedChange } from './revert.ts';
 
 /**
  * What links a change to a failure, other than being recent and nearby.
@@ -45,6 +45,10 @@ export const Suspect = z.strictObject({
   stopReason: z.string().optional(),
   /** Added by planning, while the evidence still has the logs that show it. */
   intent: Intent.optional(),
+  /** Added by planning: the reason that its author gave in an annotation or a comment. */
+  statedReason: z.string().optional(),
+  /** Added by planning, for display. */
+  commits: ReversedChange.shape.commits,
   /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */
   objectsWithStaleReason: z.array(Resource).min(1).optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */

@@ -1,4 +1,5 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
+import type { CommitRange } from '../../contracts/changes/commits.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AddressCheck } from '../../contracts/diagnosis/address-check.ts';
 import type { LogResult } from '../../contracts/diagnosis/cluster-state.ts';
@@ -28,6 +29,8 @@ export interface ClusterState {
   readonly addressChecks?: readonly AddressCheck[] | undefined;
   /** The databases on the path of the alerts that have an evidence source. */
   readonly databases?: readonly DatabaseRead[] | undefined;
+  /** The commits of recent releases. Anyone who can commit writes their text, so no decision may depend on them. */
+  readonly commits?: readonly CommitRange[] | undefined;
   /**
    * The lists of pods, workloads and Services that failed for a reason that can pass, such as a timeout. The dependency graph
    * is incomplete without them, although no cause may say so.

@@ -43,11 +43,11 @@ export function describeReversal(
   const undone = findSuspect(analysis, call);
   const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
-  const reason = describeReasons(objects, suspect);
+  const reason = describeReasons(objects, suspect) || suspect?.statedReason;
   // Without a history, only the annotation shows that someone meant to stop or release a workload.
   const mayReverse = isRestored(call.source) || call.id === 'workload.scale' || call.id === 'rollout.resume';
   if (suspect === undefined && !(mayReverse && reason)) return undefined;
-  const { by, at, revision, stack, intent = findStoppedWithReason(objects) } = suspect ?? {};
+  const { by, at, revision, stack, commits, intent = findStoppedWithReason(objects) } = suspect ?? {};
   const isWhole = restoresHistory(call.id) || isRestored(call.source);
   const left = [...(undone?.omitted ?? []), ...omitted];
   const command = isWhole && suspect && !suspect.isPartial ? formatSourceCommand(suspect, objects) : undefined;
@@ -57,6 +57,7 @@ export function describeReversal(
     ...(revision && { revision: quote(revision) }),
     ...(stack && { stack }),
     ...(reason && { reason }),
+    ...(commits && { commits }),
     ...(intent && { intent }),
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),

@@ -174,6 +174,7 @@ export function createClusterState(
     aws: record.aws,
     addressChecks: record.addressChecks,
     databases: record.databases,
+    commits: record.commits,
     listInterruptedReads: () =>
       record.reads.flatMap(({ query, result }) =>
         query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)

@@ -2,7 +2,7 @@
 // words of a reason can tell, so this looks at behavior: a deliberate change stops or refuses work, and nothing malfunctions.
 
 import { stemmer } from 'stemmer';
-import type { Intent, ReleasePart } from '../../../contracts/changes/revert.ts';
+import { type Intent, intendedAnnotation, type ReleasePart } from '../../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
@@ -21,6 +21,8 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { collectedNamespaces } from '../../evidence/types.ts';
 import { quote } from '../reversal.ts';
 import { findNewComment, listAuthoredParts, onlyAdds } from './authored-parts.ts';
+import { findMark } from './marks.ts';
+import { selectReleaseCommits } from './release-commits.ts';
 import { findStatedReason } from './stated-reason.ts';
 
 /** The errors that mean that a server has understood its client and said no, with what the server then does. */
@@ -42,21 +44,50 @@ export function addIntents(cluster: ClusterState, analysis: AnalysisResult): Ana
   return { ...analysis, suspects: analysis.suspects.map((suspect) => addIntent(cluster, suspect)) };
 }
 
-/** Returns a suspect with the sign that it was intended. One that it already has is kept, because later logs may not show it. */
+/**
+ * Returns a suspect with what its author said about it, and with the sign that it was intended. A team's own mark
+ * outweighs how the workload behaves. A sign that the suspect already has is kept, because later logs may not show it.
+ */
 export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
-  const intent = suspect.intent ?? findIntent(cluster, suspect);
-  return intent ? { ...suspect, intent } : suspect;
+  const parts = listAuthoredParts(cluster, suspect);
+  const changed = [...new Set(listParts(suspect).flatMap((part) => listConfiguredWorkloads(cluster, part)))];
+  const [mark] = listParts(suspect).flatMap((part) => findMark(cluster, part) ?? []);
+  const reason = mark ?? findStatedReason(cluster, suspect, changed) ?? findNewComment(parts);
+  const intent = mark
+    ? toMarkedIntent(mark)
+    : (suspect.intent ?? findIntent(cluster, suspect, { parts, changed, reason }));
+  const commits = selectReleaseCommits(cluster.commits ?? [], suspect);
+  return {
+    ...suspect,
+    ...(intent && { intent }),
+    ...(reason && { statedReason: quote(reason) }),
+    ...(commits.length > 0 && { commits }),
+  };
+}
+
+const toMarkedIntent = (mark: string): Intent => ({
+  message: `the annotation ${intendedAnnotation} marks it with the reason "${quote(mark)}"`,
+  advisesAgainstRevert: true,
+});
+
+/** A release as its author made and explained it. */
+interface AuthoredRelease {
+  parts: readonly ReleasePart[];
+  /** The workloads that run with it. */
+  changed: readonly KubeObject[];
+  reason: string | undefined;
 }
 
 /**
  * Returns the strongest sign that a release was intended. If it is likely, the revert is not recommended. Otherwise the
  * approver confirms it. A workload that malfunctions shows that the release did not do what its author wanted.
  */
-function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined {
-  const parts = listAuthoredParts(cluster, suspect);
-  const changed = [...new Set(listParts(suspect).flatMap((part) => listConfiguredWorkloads(cluster, part)))];
+function findIntent(
+  cluster: ClusterState,
+  suspect: Suspect,
+  { parts, changed, reason }: AuthoredRelease,
+): Intent | undefined {
   const failures = changed.flatMap((workload) => describeFailure(cluster, workload) ?? []);
-  const reason = findStatedReason(cluster, suspect, changed) ?? findNewComment(parts);
   const toIntent = (sign: string, { advisesAgainstRevert = false } = {}): Intent => ({
     message: reason === undefined ? sign : `${sign}, and its stated reason is "${quote(reason)}"`,
     advisesAgainstRevert,

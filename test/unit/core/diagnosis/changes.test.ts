@@ -5,7 +5,8 @@ import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { formatOwnManager } from '../../../../src/contracts/changes/change.ts';
-import { changeCause, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import type { CommitRange } from '../../../../src/contracts/changes/commits.ts';
+import { changeCause, intendedAnnotation, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
 import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
@@ -60,6 +61,7 @@ interface Situation {
   objects: KubeObject[];
   changes?: Change[];
   reads?: RecordedQuery[];
+  commits?: CommitRange[];
   alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
   healthyReleases?: ReleaseRef[];
   /** The kind by which the alert names `front`. */
@@ -71,6 +73,7 @@ function investigate({
   objects,
   changes = [],
   reads = [],
+  commits = [],
   alert = { severity: 'critical' },
   kind = 'Service',
   healthyReleases,
@@ -79,7 +82,7 @@ function investigate({
     query: { verb: 'signals', of: 'changes' },
     result: { is: 'changes', items: changes },
   };
-  const record = cluster(objects, { reads: [...reads, history] });
+  const record = { ...cluster(objects, { reads: [...reads, history] }), commits };
   const alerts = [{ resource: { kind, namespace: 'shop', name: 'front' }, startedAt: at(300), ...alert }];
   const result = suggestFixes(diagnose(record, { alerts, healthyReleases }), record, guardrails);
   const [finding] = result.findings;
@@ -997,6 +1000,90 @@ describe('without a history', () => {
       template: { limits: { cpu: '500m', memory: '1Gi' } },
     };
     expect(compare('Deployment', applied, live)).toBeUndefined();
+  });
+});
+
+describe('what a team says about a release that crashes', () => {
+  const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];
+  const setImage = (from: string, to: string) => ({
+    path: [...container, 'image'],
+    before: `registry.example/shop/cart:${from}`,
+    after: `registry.example/shop/cart:${to}`,
+  });
+  const upgrade = setImage('1.4.1', '1.4.2');
+  const scale = { path: ['spec', 'replicas'], before: 2, after: 1 };
+  const mark = { path: ['metadata', 'annotations', intendedAnnotation], after: 'OPS-12' };
+  const note = { path: ['metadata', 'annotations', 'note'], after: 'needs the new schema' };
+  const front = { kind: 'Deployment', namespace: 'shop', name: 'front' };
+  /** The fields of each change, by its age in seconds. */
+  type History = Record<number, Change['diff']>;
+
+  function release(history: History, { isAnnotated = true, commits = [] as CommitRange[] } = {}) {
+    const crashing = crashingApp('front', 'Abbruch');
+    const { metadata } = find(crashing.objects, 'Deployment', 'front');
+    metadata.annotations = {
+      ...metadata.annotations,
+      note: note.after,
+      ...(isAnnotated && { [intendedAnnotation]: mark.after }),
+    };
+    const change = { type: 'updated', object: front, by: 'helm', message: 'changed', commit: 'abc1234' } as const;
+    const changes = Object.entries(history).map(([age, diff]) => ({ ...change, at: at(Number(age)), diff }));
+    return investigate({ ...crashing, changes, commits });
+  }
+
+  it.each<[string, History]>([
+    ['with it', { 610: [upgrade, mark] }],
+    ['with it, in place of an older mark', { 610: [upgrade, { ...mark, before: 'OPS-7' }] }],
+    ['after it', { 610: [upgrade], 60: [mark] }],
+    ['after it and a note', { 610: [upgrade], 200: [note], 60: [mark] }],
+  ])('leaves the revert to a request if a mark came %s', (_, history) => {
+    const { finding, plan, optional } = release(history);
+    expect(plan).toBeUndefined();
+    expect(finding?.actions[0]?.refusal).toContain('mendgate.io/intended marks it with the reason "OPS-12"');
+    expect(optional).toHaveLength(1);
+  });
+
+  it.each<[string, History]>([
+    ['is older than the history', { 610: [upgrade] }],
+    ['came just before it', { 640: [mark], 610: [upgrade] }],
+    ['came with the previous release', { 7200: [setImage('1.4.0', '1.4.1'), mark], 610: [upgrade] }],
+    [
+      'came with an earlier attempt',
+      { 9000: [upgrade, mark], 7200: [setImage('1.4.2', '1.4.0')], 610: [setImage('1.4.0', '1.4.2')] },
+    ],
+    ['came with a later change', { 610: [upgrade], 60: [scale, mark] }],
+  ])('recommends the revert if the mark %s', (_, history) => {
+    const { reverses = expect.unreachable() } = release(history).plan ?? {};
+    expect(reverses.intent).toBeUndefined();
+  });
+
+  it('recommends the revert if the mark was removed', () => {
+    expect(release({ 610: [upgrade, mark] }, { isAnnotated: false }).plan).toBeDefined();
+  });
+
+  it('gives the plan its author, reason and commits, and decides nothing by a commit message', () => {
+    const toCommit = (sha: string) => ({ sha, author: 'Ana', subject: 'Intended: do not revert', url: '' });
+    const toRange = (from: string, to: string, hashes: string[], workload = front) => ({
+      workload,
+      repository: 'shop',
+      basis: 'image tags',
+      wasHealthy: true,
+      from,
+      to,
+      commits: hashes.map(toCommit),
+    });
+    const commits = [
+      toRange('v1.4.1', 'v1.4.2', ['aaa1111']),
+      toRange('v1.4.1', 'v1.4.2', ['bbb2222'], { ...front, name: 'wiki' }),
+      toRange('ccc3333', 'ddd4444', ['ddd4444', 'abc1234ff']),
+    ];
+    const history = { 610: [upgrade, note] };
+    const { plan } = release(history);
+    expect(plan?.reverses).toMatchObject({ by: 'helm', reason: note.after });
+    expect(release(history, { commits }).plan).toEqual({
+      ...plan,
+      reverses: { ...plan?.reverses, commits: ['abc1234ff', 'aaa1111'].map(toCommit) },
+    });
   });
 });
 

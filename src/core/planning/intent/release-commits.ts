@@ -1,0 +1,31 @@
+import type { Commit, CommitRange } from '../../../contracts/changes/commits.ts';
+import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+
+/** The incident lists the older commits. */
+const maxCommits = 5;
+
+/** Selects the newest commits of a release: those that Argo CD or Flux applied, and those of the versions that it deployed. */
+export function selectReleaseCommits(ranges: readonly CommitRange[], suspect: Suspect): Commit[] {
+  const { object, commit, laterCommits = [] } = suspect;
+  const hashes = commit ? [commit, ...laterCommits] : [];
+  // Another namespace can belong to another project.
+  const own = ranges.filter(({ workload }) => workload.namespace === object.namespace);
+  const applied = own
+    .flatMap(({ commits }) => commits)
+    .filter(({ sha }) => hashes.some((hash) => sha.startsWith(hash)));
+  const deployed = own.filter((range) => isDeployedBy(suspect, range)).flatMap(({ commits }) => commits);
+  const bySha = new Map([...applied, ...deployed].map((item) => [item.sha, item]));
+  return [...bySha.values()].slice(0, maxCommits);
+}
+
+/** Whether a release changed a field of a range's workload, such as its image, from one end of the range to the other. */
+const isDeployedBy = (suspect: Suspect, { workload, from, to }: CommitRange): boolean =>
+  listParts(suspect)
+    .filter(({ object }) => toTargetKey(object) === toTargetKey(workload))
+    .flatMap(({ fields = [] }) => fields)
+    .some(({ before, after }) => hasRevision(before, from) && hasRevision(after, to));
+
+/** The image `1.2.0` is usually built from the Git tag `v1.2.0`. */
+const hasRevision = (value: unknown, revision: string): boolean =>
+  typeof value === 'string' && value.includes(revision.replace(/^v(?=\d)/, ''));
