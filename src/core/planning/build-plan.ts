@@ -256,7 +256,10 @@ function listPreconditions(analysis: AnalysisResult, call: ActionCall, suspect: 
       version: suspectChange.version,
       object: part.object,
       cause: id,
-      facts: { ...(analyzer === id && index === 0 && facts), ...(part.fields && { fields: Json.parse(part.fields) }) },
+      facts: {
+        ...(analyzer === id && index === 0 && facts),
+        ...(part.fields ? { fields: Json.parse(part.fields) } : { isDeleted: true }),
+      },
     }),
   );
   return analyzer === id ? changes : [finding, ...changes];

@@ -9,16 +9,16 @@ import { describeFailure } from './failures.ts';
 
 /** Checks that a change is still in effect, and that the workloads that it broke have not recovered without a fix. */
 export function revalidateChange({ object: target, facts }: Precondition, cluster: ClusterState) {
-  const { fields, failing = [] } = ChangeFacts.parse(facts);
+  const { fields = [], isDeleted, failing = [] } = ChangeFacts.parse(facts);
   if (failing.length > 0 && failing.every((workload) => hasRecovered(cluster, workload)))
     return { is: 'gone', state: 'healthy', message: `${failing.map(formatResource).join(', ')} recovered` } as const;
   const kind = Kind.safeParse(target.kind).data;
   const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
   // The write itself tests each field, and a creation fails if the object exists.
   if (found === undefined || found.is === 'unknown') return { is: 'valid' } as const;
-  const isUnchanged = fields
-    ? found.is === 'found' && fields.every((field) => isInEffect(found.object, field))
-    : found.is === 'absent';
+  const isUnchanged = isDeleted
+    ? found.is === 'absent'
+    : fields.every((field) => found.is === 'found' && isInEffect(found.object, field));
   if (isUnchanged) return { is: 'valid' } as const;
   return { is: 'changed', message: `${formatResource(target)} has changed again since the diagnosis` } as const;
 }

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { planFollowUpQueries } from '../../../../src/core/diagnosis/collect/follow-up-queries.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
@@ -124,6 +125,17 @@ describe('arbitrary cluster data', () => {
       }),
       { numRuns: 300 },
     );
+  });
+
+  test('a finding that blames an update is not taken for one that blames a deletion', () => {
+    const { id, version } = suspectChange;
+    const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+    const cluster = createClusterState(toRecord(validObjects, ''));
+    const finding = { analyzer: id, version, object, cause: id, facts: { failing: [object] } };
+    expect(revalidatePrecondition(finding, cluster)).toEqual({ is: 'valid' });
+    expect(revalidatePrecondition({ ...finding, facts: { isDeleted: true } }, cluster)).toMatchObject({
+      is: 'changed',
+    });
   });
 
   test.for([{ count: 1e30 }, { series: { count: 1e30 } }])('an event with %j gives a valid result', (fields) => {

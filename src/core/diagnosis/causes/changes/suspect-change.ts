@@ -10,8 +10,12 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import { defineCause } from '../cause.ts';
 import type { FixValues } from '../fix.ts';
 
-/** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
-export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
+/** What a plan that undoes a change depends on. Any other plan for the finding depends only on `failing`. */
+export const ChangeFacts = z.object({
+  fields: z.array(FieldDiff).optional(),
+  isDeleted: z.literal(true).optional(),
+  failing: z.array(Target).optional(),
+});
 
 /** Returns the call that undoes a suspect, whatever the cause of its finding. A created object is left to a human. */
 export function toUndoCall(suspect: Suspect): (FixValues & { id: string }) | undefined {
