@@ -31,21 +31,27 @@ export function hasContributed({
 /**
  * If a remediation has recovered its incident, counts the earlier fixes that contributed and are still in effect as
  * successes. Each has its own transaction, because they update the same totals. A repeated call changes nothing.
+ *
+ * @param lateRecovery - The remediation as it is about to be stored, if it had ended before it recovered. Such a recovery
+ * is reported for the earlier fixes too, but it adds to the record of none, because something else may have caused it.
  */
 export async function shareCredit(
   ports: CreditPorts,
   { tenant, incident, remediation, now }: { tenant: string; incident: string; remediation: string; now: Instant },
+  lateRecovery?: Remediation,
 ): Promise<void> {
   const { store } = ports;
   const stored = await loadItems(store, schemas.remediation, incidentPartition(tenant, incident), prefixes.remediation);
   const remediations = stored.map(({ value }) => value);
-  const last = remediations.find(({ id }) => id === remediation);
+  const last = lateRecovery ?? remediations.find(({ id }) => id === remediation);
   if (last?.outcome !== 'recovered' || last.recovery === 'unrelated') return;
-  for (const earlier of remediations) {
+  for (const earlier of remediations.filter(({ id }) => id !== last.id)) {
     // An unverified fix of the same investigation is still measured, and only its own checks may report its recovery.
     const isMeasured = earlier.outcome === 'unverified' && earlier.openedAt === last.openedAt;
     if (isLeftInPlace(earlier) && !isMeasured && !wasUndone(earlier, remediations))
-      await commit(store, { tenant, incident }, () => buildCredit(ports, earlier.id, last, now));
+      await commit(store, { tenant, incident }, () =>
+        buildCredit(ports, earlier.id, last, { now, isLate: lateRecovery !== undefined }),
+      );
   }
 }
 
@@ -62,7 +68,7 @@ async function buildCredit(
   { store, settings }: CreditPorts,
   id: string,
   last: Remediation,
-  now: Instant,
+  { now, isLate }: { now: Instant; isLate: boolean },
 ): Promise<ChangeSet<null>> {
   const { tenant, incident } = last;
   const loadPlan = async ({ proposal }: Remediation) =>
@@ -93,7 +99,7 @@ async function buildCredit(
     updateItem(schemas.verification, verification, { ...verification.value, recheckUntil: undefined }),
   ];
   const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, proposal)))?.value;
-  if (episode?.outcome !== 'unknown') return { output: null, writes };
+  if (isLate || episode?.outcome !== 'unknown') return { output: null, writes };
   const learning = (await settings.read(tenant, 'learning')).value;
   const counted = await buildLearning(
     store,

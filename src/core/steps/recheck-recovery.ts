@@ -21,6 +21,7 @@ import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
+import { shareCredit } from '../learning/shared-credit.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
@@ -79,6 +80,9 @@ export const recheckRecovery = defineStep({
     const outcome = getLateOutcome(checked, initial.remediation.value);
     const verification = outcome === undefined ? checked : { ...checked, recheckUntil: undefined };
     const reading = await readTarget(checks, initial.incident.value, outcome === 'recovered');
+    // The notification of a recovery names every fix that contributed.
+    if (outcome === 'recovered')
+      await shareCredit(ports, input, { ...initial.remediation.value, ...toRecovered(proposal.plan, verification) });
 
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await loadVerification();

@@ -20,7 +20,7 @@ export interface VerifiedPlan extends Omit<VerificationHistory, 'record'> {
   hitBy: Disturbance | undefined;
   /** Whether requests failed during that disturbance. */
   hasFailedWhenHit: boolean;
-  /** Whether Mendgate reported a recovery, and did not take that back. */
+  /** Whether Mendgate reported a recovery, and did not take that back. The first of two fixes recovers with the second. */
   endsRecovered: boolean;
   isRecoveredWhileFailing: boolean;
 }
@@ -37,10 +37,14 @@ function hasFailedThroughout(observation: Observation, end: number): boolean {
 /** Compares the verdicts on a plan with the samples. Returns undefined if the trial has no record of its verification. */
 export function judgeVerification(
   observation: Observation,
-  { title, decidedAt, verification }: OfferedPlan,
+  plan: OfferedPlan,
   isRight: boolean,
 ): VerifiedPlan | undefined {
+  const { title, decidedAt, verification } = plan;
   if (verification === undefined) return undefined;
+  const { plans, claims } = observation.response;
+  const lastVerdict = verification.verdicts.at(-1)?.verdict;
+  const sharesRecovery = lastVerdict === 'better' && claims.some((claim) => plans[claim.plan] === plan);
   const { executedAt, verdicts, undoneAt } = verification;
   const verifiedAt = verdicts[0]?.at ?? observation.endedAt;
   const hitBy = observation.disturbances?.find(({ start, end }) => start < verifiedAt && end > executedAt);
@@ -53,7 +57,7 @@ export function judgeVerification(
     isRight,
     hitBy,
     hasFailedWhenHit: hitBy !== undefined && hasFailures(observation, hitBy.start, hitBy.end),
-    endsRecovered: verdicts.at(-1)?.verdict === 'recovered',
+    endsRecovered: lastVerdict === 'recovered' || sharesRecovery,
     isRecoveredWhileFailing: verdicts.some(
       ({ at, verdict }) => verdict === 'recovered' && hasFailedThroughout(observation, at),
     ),

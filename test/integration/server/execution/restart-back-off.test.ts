@@ -4,6 +4,7 @@ import { applyPatch } from 'rfc6902';
 import { expect, test } from 'vitest';
 import { buildAppTemplate } from '../../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { asRecord } from '../../../../src/core/evidence/state/parse.ts';
@@ -19,7 +20,8 @@ template.spec.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'da
 const workload = { name: 'cart', replicas: 1, revisions: [{ secondsAgo: 86_400, template }], requirements: {} };
 
 /** Approves the expansion. The container starts again after `backOffSeconds`, and a new pod starts at once. */
-async function expandVolume(backOffSeconds: number, { crashesAgain = false } = {}) {
+async function expandVolume(backOffSeconds: number, { crashesAgain = false, unreadableSeconds = 0 } = {}) {
+  let readableAt: string | undefined;
   let claim = persistentVolumeClaim('data', { storageClassName: 'standard' }, 'Bound', { resourceVersion: '1' });
   claim.status = { phase: 'Bound', capacity: { storage: '10Gi' } };
   const server = await startRunbookServer({
@@ -61,8 +63,11 @@ async function expandVolume(backOffSeconds: number, { crashesAgain = false } = {
   function addVolume(cluster: Cluster): Cluster {
     return {
       ...cluster,
-      list: async (kind, namespace) =>
-        kind === claim.kind ? [claim] : (await cluster.list(kind, namespace)).map(withStatus),
+      async list(kind, namespace) {
+        if (server.appliedCount() > 0) readableAt ??= addSeconds(server.now(), unreadableSeconds);
+        if (readableAt && server.now() < readableAt) throw new MendgateError('Forbidden', 'no access', 'Allow it.');
+        return kind === claim.kind ? [claim] : (await cluster.list(kind, namespace)).map(withStatus);
+      },
       async get(ref) {
         const object = ref.kind === claim.kind ? claim : await cluster.get(ref);
         return object && withStatus(object);
@@ -127,6 +132,16 @@ test('a fix that takes effect only with a second plan shares the credit, once', 
     mitigations: 1,
     failures: 0,
   });
+});
+
+test('a late recovery is reported for both fixes, and counted for neither', async () => {
+  const { server, finish, replacePod } = await expandVolume(86_400, { unreadableSeconds: 200 });
+  await finish();
+  expect((await replacePod()).remediations).toMatchObject([{ outcome: 'unverified' }, { outcome: 'unverified' }]);
+  await server.until('the recovery', async () => (await server.incident()).status === 'recovered' || undefined);
+  const { remediations, episodes = [] } = await finish();
+  expect(remediations).toMatchObject([{ outcome: 'recovered' }, { outcome: 'recovered' }]);
+  expect(episodes.filter(({ outcome }) => outcome !== 'unknown')).toEqual([]);
 });
 
 test('a fix with which the container crashed again gets no credit', async () => {
