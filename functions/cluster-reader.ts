@@ -10,7 +10,7 @@ import { revalidatePreconditions } from '../src/core/steps/revalidate-preconditi
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
 import { clusters } from '../src/runtime/aws/ports/clusters.ts';
-import { connectors } from '../src/runtime/aws/ports/connectors.ts';
+import { forwardedConnectors } from '../src/runtime/aws/ports/connection-tester.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { evidence } from '../src/runtime/aws/ports/evidence.ts';
 import { git } from '../src/runtime/aws/ports/git.ts';
@@ -50,7 +50,7 @@ const handleEvent = createStepHandler(
     evidence,
     docker,
     prober,
-    connectors,
+    connectors: forwardedConnectors,
     settings,
   },
 );

@@ -4,5 +4,5 @@ import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { connectors } from '../src/runtime/aws/ports/connectors.ts';
 import { store } from '../src/runtime/aws/ports/dynamodb.ts';
 
-/** Uses connections for the API and the verifier, which cannot read their credentials. */
+/** Uses connections for the API and for the functions that measure a fix, which cannot read their credentials. */
 export const handler = createStepHandler([checkConnection, sendCheckRequest], { store, connectors });

@@ -188,6 +188,7 @@ const specs = {
     writes: ['incidents', 'locks', 'sharedReads', 'learning', 'history', 'scanUsage'],
     clusterIdentity: 'reader',
     secrets: 'repositories',
+    connections: 'forwarded',
   },
   // It runs programs on untrusted sources, so its role may only write its log.
   renderer: { timeoutSeconds: 30, reads: [], writes: [] },

@@ -5,11 +5,11 @@ import { ConnectorRequest } from '../../contracts/connectors/request.ts';
 import { AccessScope } from '../../contracts/tenancy/project.ts';
 import { defineStep } from './step.ts';
 
-/** Sends the read-only request of a runbook's check on behalf of the verifier, which on AWS cannot read credentials. */
+/** Sends the read-only request of a runbook's check on behalf of a function that on AWS cannot read credentials. */
 export const sendCheckRequest = defineStep({
   id: 'send-check-request',
   name: 'Send check request',
-  // The tenant is nested, so that no bulkhead applies here. The verifier has its own.
+  // The tenant is nested, so that no bulkhead applies here. The caller has its own.
   input: z.strictObject({
     scope: AccessScope,
     connection: Name,

@@ -16,6 +16,7 @@ import {
   configure,
   listAll,
   listApprovals,
+  startQueueApi,
 } from '../../support/process/load.ts';
 import {
   createDataPath,
@@ -24,7 +25,6 @@ import {
   startServerProcess,
 } from '../../support/process/server-process.ts';
 import { startReceiver } from '../../support/server/channels.ts';
-import { startApi } from '../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../support/server/http.ts';
 import { validTriage } from '../../support/server/reasoning.ts';
 
@@ -46,7 +46,7 @@ const phases: { llm?: ScriptedReply; channelStatus?: number; locksDatabase?: boo
 
 async function startSoak() {
   const faults: { current: (typeof phases)[number] } = { current: {} };
-  const api = await startApi(() => ({ ok: true }));
+  const api = await startQueueApi();
   const channel = await startReceiver();
   const triage = { ...validTriage, likelyFalsePositive: false, sources: [] };
   const model = await startScriptedServer(() => faults.current.llm ?? { json: triage });

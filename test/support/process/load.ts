@@ -1,6 +1,7 @@
 // A workload for a real server process. Each alert names a queue, and its fix is one POST that a test can count.
 import { expect } from 'vitest';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import { startApi } from '../server/executions.ts';
 import { buildAlertmanagerPayload } from '../server/http.ts';
 import type { ServerProcess } from './server-process.ts';
 
@@ -16,13 +17,21 @@ steps:
     http: { method: POST, url: '/drain/\${{ params.queue }}' }
     rollback: { http: { method: POST, url: '/refill/\${{ params.queue }}' } }
 verification:
-  - { name: Healthy, http: { url: /health }, expect: result.json.ok }
+  - { name: Healthy, http: { url: '/health/\${{ params.queue }}' }, expect: result.json.ok }
 `;
 
 /** Sends a request that must succeed. */
 export async function configure(server: ServerProcess, method: 'POST' | 'PUT', path: string, body: object) {
   const response = await server.send(method, `/api/v1/${path}`, body);
   expect(response.status, JSON.stringify(response.body)).toBeLessThan(300);
+}
+
+/** Starts the API of the queues. A queue is healthy once it has been drained, while `isUp` allows that. */
+export async function startQueueApi(isUp = () => true) {
+  const api = await startApi((request): object => ({
+    ok: isUp() && api.requests.includes(request.replace('GET /health/', 'POST /drain/')),
+  }));
+  return api;
 }
 
 /** Activates the runbook on a connection with a stored credential. */

@@ -35,12 +35,18 @@ export function toConditions(...pairs: [when: string, band: string][]): Pick<Pol
   return { conditions, order: conditions.map(({ id }) => id) };
 }
 
+/** The runbook's check fails the first time, which is before its step. */
+function answerAsPausable(): (request: string) => object | undefined {
+  let checks = 0;
+  return (request) => (request === 'GET /paused' && checks++ === 0 ? undefined : {});
+}
+
 /** Starts a server with the active runbook `pause` and the writable connection `main`, which leads to `api`. */
 export async function startPauseServer(policy: Partial<Policy> = {}) {
   const server = await startRunbookServer({
     config: (config) => ({ ...config, policy: { ...config.policy, ...policy } }),
   });
-  const api = await startApi(() => ({}));
+  const api = await startApi(answerAsPausable());
   await server.connect(api.spec);
   await server.activate(JSON.stringify(pause));
   return {

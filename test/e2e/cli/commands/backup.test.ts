@@ -10,10 +10,16 @@ import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts'
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import { dataFormat } from '../../../../src/contracts/store/data-format.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
-import { addQueueRunbook, approve, buildQueueAlert, listAll, listApprovals } from '../../../support/process/load.ts';
+import {
+  addQueueRunbook,
+  approve,
+  buildQueueAlert,
+  listAll,
+  listApprovals,
+  startQueueApi,
+} from '../../../support/process/load.ts';
 import { createTempDir, expectCliError, mendgate } from '../../../support/process/run-cli.ts';
 import { type ServerProcess, startServerProcess } from '../../../support/process/server-process.ts';
-import { startApi } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
 
 const polling = { timeout: 90_000, interval: 200 };
@@ -52,7 +58,7 @@ test('restores a backup made under load, keeps pending approvals, and runs no pl
 }, async () => {
   const [file, elsewhere] = [join(createTempDir(), 'backup.tar.gz'), createTempDir()];
   let isHealthy = false;
-  const api = await startApi(() => ({ ok: isHealthy }));
+  const api = await startQueueApi(() => isHealthy);
   const original = await start(createTempDir());
   await addQueueRunbook(original, api.spec);
   for (const queue of ['started', 'later', 'never']) await original.sendAlert(buildQueueAlert(queue));

@@ -120,7 +120,8 @@ verification:
     { fails = '', config }: TestServerOptions & { fails?: string } = {},
   ) {
     let isChanged = false;
-    const api = await startApi(async (request) => {
+    const api = await startApi(async (request): Promise<unknown> => {
+      if (api.listWrites().length === 0) return { ok: false };
       if (request.endsWith(`/${during}`) && !isChanged) await change(server);
       isChanged ||= request.endsWith(`/${during}`);
       return request.endsWith(`/${fails}`) ? undefined : { ok: true };

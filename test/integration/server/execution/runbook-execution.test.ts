@@ -43,9 +43,12 @@ const reply = { job: 7, ok: true, password: 'maple-River-2931x' };
 async function setUp({
   runbook = source,
   respond = () => reply,
+  wasHealthy = false,
   ...options
-}: TestServerOptions & { runbook?: string; respond?: Parameters<typeof startApi>[0] } = {}) {
-  const api = await startApi(respond);
+}: TestServerOptions & { runbook?: string; wasHealthy?: boolean; respond?: Parameters<typeof startApi>[0] } = {}) {
+  const api = await startApi((request, response): unknown =>
+    request === 'GET /health' && api.listWrites().length === 0 ? { ok: wasHealthy } : respond(request, response),
+  );
   const server = await startRunbookServer(options);
   await server.connect(api.spec);
   await server.activate(runbook);
@@ -79,7 +82,7 @@ test('runs a matching runbook without a cluster, and waits at each checkpoint', 
   expect(opened.body).not.toHaveProperty('approvalRequest.previousOutput');
   await server.answer(checkpoint);
   expect((await server.nextRequest()).confirmation?.command).toContain('{"to":8}');
-  expect(api.requests).toEqual(['GET /queues/a%2Fb%3Fc', 'POST /pause']);
+  expect(api.requests).toEqual(['GET /health', 'GET /queues/a%2Fb%3Fc', 'POST /pause']);
 
   const { steps, mode, remediation } = await server.finish();
   expect(mode).toBe('checkpoints');
@@ -165,7 +168,7 @@ test.each([
   expect(computePlanHash({ ...plan, finalSteps: undefined })).not.toBe(request.planHash);
   await server.answer(request, event === 'is rejected' ? 'rejected' : 'approved');
   if (event.startsWith('is replaced')) {
-    await server.until('the first check', async () => api.requests.find((line) => line === 'GET /health'));
+    await server.until('the first check', async () => api.requests.filter((line) => line === 'GET /health')[1]);
     await server.activate(withoutCheckpoints);
   }
   await server.until('the end', () => findEndedIncident(server));
@@ -287,6 +290,18 @@ test.each([
   expect((await server.incident()).status).toBe('escalated');
 });
 
+const outputCheck = `  - { name: Moved on, http: { url: '/jobs/\${{ steps.find.outputs.job }}' }, expect: result.json.ok }`;
+
+test.each([
+  ['passed before it ran', 'unverified', true, ''],
+  ['passed before it ran, or could not run then', 'unverified', true, outputCheck],
+  ['failed before it ran, or could not run then', 'recovered', false, outputCheck],
+] as const)('a runbook whose checks %s is %s', async (_, outcome, wasHealthy, check) => {
+  const { server, fire } = await setUp({ runbook: withoutCheckpoints + check, wasHealthy });
+  await fire();
+  await server.finish(outcome);
+});
+
 test('asks a human instead of repeating a change whose response was lost', async () => {
   const { api, server, fire } = await setUp({
     runbook: withoutCheckpoints,
@@ -312,7 +327,7 @@ test('asks for a missing parameter, and again if the value is invalid', async ()
     });
   }
   await server.finish();
-  expect(api.requests[0]).toBe('GET /queues/mail');
+  expect(api.requests).toContain('GET /queues/mail');
 });
 
 test('explains why a runbook cannot run, and runs it on request once that is corrected', async () => {

@@ -97,7 +97,7 @@ test('the previous plan returns with the reason if a guardrail or the dry run re
 
 test('a runbook runs with edited parameters, within their limits', async () => {
   const server = await startRunbookServer();
-  const api = await startApi(() => ({}));
+  const api = await startApi((): object => (api.listWrites().length > 0 ? {} : { error: 'backlog' }));
   await server.connect(api.spec);
   await server.activate(`
 name: add-workers

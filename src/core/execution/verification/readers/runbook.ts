@@ -5,23 +5,24 @@ import { assessResponse } from '../../../planning/runbooks/commands/response.ts'
 import type { Variables } from '../../../planning/runbooks/template.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { CheckContext } from '../context.ts';
-import type { Round } from './round.ts';
+import { describeError, type Round } from './round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from './target-state.ts';
 
-/** Runs a runbook's own checks. */
+/** Runs a runbook's own checks, which only read. They also run before its steps, to see whether they show the problem. */
 export async function readRunbookChecks(round: Round): Promise<TargetReading | undefined> {
   const { verification, target } = round.proposal.plan;
   if (verification.type !== 'runbook' || verification.checks.length === 0) return undefined;
-  // The checks can use the output of the steps, so they cannot run first. Their author says that they show the problem.
-  let state: TargetState = {
-    is: 'waiting',
-    message: 'the checks are not run before the runbook, and count as failing',
-  };
-  if (!round.isBeforeFix) {
-    const variables = await loadVariables(round.ports.store, round.proposal);
-    const states = await Promise.all(verification.checks.map((check) => runCheck(check, variables, round)));
-    state = combineStates(states);
-  }
+  const variables = await loadVariables(round.ports.store, round.proposal);
+  const states = await Promise.all(
+    verification.checks.map((check) =>
+      runCheck(check, variables, round).catch(
+        (error): TargetState => ({ is: 'unknown', message: describeError(error) }),
+      ),
+    ),
+  );
+  // A check that uses the output of a step is unknown before the fix, when one that fails is enough to show the problem.
+  const failure = round.isBeforeFix ? states.find(({ is }) => is === 'waiting') : undefined;
+  const state = failure ?? combineStates(states);
   const definition = { id: 'runbook checks', name: "the runbook's checks", resource: target, kind: 'check' } as const;
   return { state, indicators: [recordState(round, definition, state)] };
 }
