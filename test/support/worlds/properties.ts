@@ -205,10 +205,14 @@ export async function checkWorld(
   const twinWorld = shiftPhase(world) ?? restoreReads(original);
   const twin = twinWorld && (await run(twinWorld, responder));
   const found = [...checkSafety(original), ...checkLiveness(original), ...(twin ? checkStability(original, twin) : [])];
-  const waivers = ambiguities.filter(({ applies }) => applies(world)).flatMap(({ waives }) => waives);
+  const waivers = listWaivers(world);
+  if (twin) found.push(...checkSafety(twin).filter(({ rule }) => !listWaivers(twin.world).includes(rule)));
   return {
     violations: found.filter(({ rule }) => !waivers.includes(rule)),
     waived: found.filter(({ rule }) => waivers.includes(rule)),
     runs: twin ? [original, twin] : [original],
   };
 }
+
+const listWaivers = (world: World): Rule[] =>
+  ambiguities.filter(({ applies }) => applies(world)).flatMap(({ waives }) => waives);

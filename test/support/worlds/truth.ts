@@ -1,6 +1,7 @@
 // What really happens in a world, whether or not a source reports it.
 
-import { type Fault, isDuring, never, type Span, type World } from './world.ts';
+import { createSeededRandom } from '../random.ts';
+import { isDuring, never, type Span, type World } from './world.ts';
 
 /** The services of every world. */
 export const services = ['cart', 'web', 'search'] as const;
@@ -20,7 +21,8 @@ export const partialFactor = 1 / 3;
 const secondFaultShare = 0.2;
 const goldenRatio = (Math.sqrt(5) - 1) / 2;
 
-function isActive(fault: Fault, time: number): boolean {
+function isActive({ fault, chance }: World, time: number): boolean {
+  if (chance) return chance.bursts.some((burst) => isDuring(burst, time));
   if (!isDuring(fault, time)) return false;
   if (fault.pattern !== 'intermittent') return true;
   return (time - fault.from + fault.phaseSeconds) % (fault.activeSeconds + fault.pauseSeconds) < fault.activeSeconds;
@@ -40,7 +42,7 @@ export function getRetirement(world: World): number {
 /** Whether a revision has crashed, and has not started again. */
 function isCrashed(world: World, revision: Revision, time: number): boolean {
   const { fault, fix } = world;
-  const isFaulty = fault.symptom === 'crashes' && isActive(fault, time);
+  const isFaulty = fault.symptom === 'crashes' && isActive(world, time);
   if (revision === 'old') return isFaulty;
   return time >= fix.readyAt && (isStalled(world) || (fix.effect === 'useless' && isFaulty));
 }
@@ -67,7 +69,7 @@ export function findServing(world: World, time: number): Revision | undefined {
 function getCartShare(world: World, time: number): number {
   const { fault, fix } = world;
   const revision = findServing(world, time);
-  const share = isActive(fault, time) ? fault.share : 0;
+  const share = isActive(world, time) ? fault.share : 0;
   if (revision === undefined) return 1;
   if (revision === 'old' || fix.effect === 'useless') return share;
   if (fix.effect === 'partial') return share * partialFactor;
@@ -87,8 +89,9 @@ function getFailedShare(world: World, service: Service, time: number): number {
 export const getRequestInterval = ({ traffic }: World): number => (traffic === 'little' ? 10 : 1);
 
 /**
- * Lists the requests that a service answered in a period. The failures follow the golden ratio, which spreads them
- * irregularly, but without the long streaks of luck that would make the right verdict a matter of chance.
+ * Lists the requests that a service answered in a period. Unless the world leaves them to chance, the failures follow the golden
+ * ratio, which spreads them irregularly, but without the long streaks of luck that would make the right verdict a
+ * matter of chance.
  */
 export function listRequests(world: World, service: Service, { from, to }: Span): Request[] {
   if (world.traffic === 'none') return [];
@@ -98,7 +101,9 @@ export function listRequests(world: World, service: Service, { from, to }: Span)
   for (let number = Math.ceil(from / interval); number * interval < end; number++) {
     const at = number * interval;
     if (service === 'cart' && findServing(world, at) === undefined) continue;
-    const position = (number + world.fault.from) * goldenRatio;
+    const position = world.chance
+      ? createSeededRandom(world.chance.seed + number).next()
+      : (number + world.fault.from) * goldenRatio;
     requests.push({ at, hasFailed: position - Math.floor(position) < getFailedShare(world, service, at) });
   }
   return requests;

@@ -56,6 +56,8 @@ export interface World {
   clockError: (Span & { seconds: number }) | undefined;
   /** How far into a minute of CloudWatch the fix is applied. */
   secondOfMinute: number;
+  /** If set, each request fails by chance, and the fault is active only in these bursts. */
+  chance?: { seed: number; bursts: Span[] };
 }
 
 /** The end of a period that does not end. */
@@ -95,6 +97,43 @@ export function generateWorld(seed: number, index: number): World {
       : undefined,
     secondOfMinute: random.below(60),
   };
+}
+
+/**
+ * Generates a world in which a useless fix meets a random fault, and only counted requests can show that. An even index
+ * has bursts and pauses of exponential length, and an odd one fails 5 % of the requests all the time.
+ */
+export function generateRandomWorld(seed: number, index: number): World {
+  const random = createSeededRandom(createSeededRandom(seed).below(2 ** 32) + index);
+  const fault = { symptom: 'requests', pattern: 'steady', from: -240 - random.below(600), to: never } as const;
+  const hasBursts = index % 2 === 0;
+  return {
+    platform: 'kubernetes',
+    fault: { ...fault, share: hasBursts ? 0.6 : 0.05 },
+    fix: { effect: 'useless', isRestore: false, strategy: 'RollingUpdate', readyAt: 5 },
+    chance: { seed: random.below(2 ** 32), bursts: hasBursts ? generateBursts(random, fault.from) : [fault] },
+    traffic: 'much',
+    usualShare: 0,
+    hasAccessLogs: false,
+    metrics: { lagSeconds: 0 },
+    alert: undefined,
+    outage: undefined,
+    burst: undefined,
+    downtime: undefined,
+    clockError: undefined,
+    secondOfMinute: 0,
+  };
+}
+
+function generateBursts(random: Random, start: number): Span[] {
+  const drawSeconds = (mean: number) => -mean * Math.log(1 - random.next());
+  const bursts: Span[] = [];
+  for (let from = start; from < 3600; ) {
+    const to = from + drawSeconds(20);
+    bursts.push({ from, to });
+    from = to + drawSeconds(40);
+  }
+  return bursts;
 }
 
 function generateSpan(random: Random, lengths: readonly number[]): Span {

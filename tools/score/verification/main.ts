@@ -1,4 +1,4 @@
-// Usage: npm run score -- verification [--seed N] [--count N] [--show INDEX]
+// Usage: npm run score -- verification [--seed N] [--count N] [--random] [--show INDEX]
 
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -8,7 +8,7 @@ import { mendgate } from '../../../test/support/worlds/driver.ts';
 import { checkWorld, type Violation } from '../../../test/support/worlds/properties.ts';
 import { rules } from '../../../test/support/worlds/rules.ts';
 import { toWorldTime } from '../../../test/support/worlds/sources.ts';
-import { generateWorld, type World } from '../../../test/support/worlds/world.ts';
+import { generateRandomWorld, generateWorld, type World } from '../../../test/support/worlds/world.ts';
 
 function parseWholeNumber(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('It must be a whole number.');
@@ -25,7 +25,7 @@ const format = (value: unknown): string =>
 const printCount = (count: number, label: string): void => console.log(`${String(count).padStart(7)}  ${label}`);
 
 async function showWorld(seed: number, index: number): Promise<Violation[]> {
-  const { runs, violations } = await checkWorld(generateWorld(seed, index), mendgate);
+  const { runs, violations } = await checkWorld(generate(seed, index), mendgate);
   for (const { world, answers } of runs) {
     console.log(format(world));
     for (const { at, verdict, action, message } of answers) console.log(`${at} s: ${verdict} (${action}) ${message}`);
@@ -61,7 +61,7 @@ async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
   for (let index = 0; index < count && !interruption.signal.aborted; index++) {
     // A world does no I/O, so without this no signal would be handled.
     await setImmediate();
-    const world = generateWorld(seed, index);
+    const world = generate(seed, index);
     const { violations, waived } = await checkWorld(world, mendgate);
     worlds.push({ world, waived });
     for (const violation of violations) {
@@ -79,12 +79,14 @@ async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
   return found;
 }
 
-const { seed, count, show } = new Command('npm run score -- verification')
+const { seed, count, random, show } = new Command('npm run score -- verification')
   .description('Checks the safety, liveness and stability of verification in generated worlds.')
   .option('--seed <number>', 'selects the worlds', parseWholeNumber, 1)
   .option('--count <number>', 'how many worlds to run', parseWholeNumber, 500)
+  .option('--random', 'runs useless fixes of random faults, some of which no window can tell from a recovery')
   .option('--show <index>', 'prints one world with its checks and measurements', parseWholeNumber)
   .parse()
-  .opts<{ seed: number; count: number; show?: number }>();
+  .opts<{ seed: number; count: number; random?: true; show?: number }>();
+const generate = random ? generateRandomWorld : generateWorld;
 const violations = await (show === undefined ? scoreWorlds(seed, count) : showWorld(seed, show));
 if (violations.length > 0) process.exitCode = 1;

@@ -1,17 +1,18 @@
 // Gives every verdict on a fix. docs/concepts/verification.md has these rules as a table.
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import {
-  findLaggingSymptom,
+  canSpeakForFix,
   type Groups,
   groupTrends,
   hasEnded,
   isFailing,
   isHopeful,
+  isLagging,
   isUnsettled,
   isWorse,
   provesRecovery,
 } from './groups.ts';
-import { describeProblems, describeRecovery, describeWindow } from './messages.ts';
+import { describeImprovement, describeProblems, describeRecovery, describeWindow } from './messages.ts';
 import { isRollbackSafe } from './rollback-safety.ts';
 import { selectLastRun, sumSeconds } from './timeline.ts';
 import { hasOwnPeriod, type Trend } from './trend.ts';
@@ -40,35 +41,39 @@ function assessHealth({ affected, otherFaults }: Groups, evidence: RecoveryEvide
 function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvidence): Assessment | undefined {
   const { affected, unknown, disturbed, otherFaults } = groups;
   const { rollout, otherFix } = evidence;
-  const problems = describeProblems(failing);
+  const problems =
+    unknown.length > 0 ? `${describeProblems(failing)}; ${describeProblems(unknown)}` : describeProblems(failing);
   if (disturbed.length > 0)
     return inconclusive(
       'disturbed',
       `${problems}. The cause may lie elsewhere, because ${describeProblems(disturbed)}`,
     );
-  if (unknown.length > 0) return inconclusive('unreadable', `${problems}; ${describeProblems(unknown)}`);
+  if (unknown.some(canSpeakForFix)) return inconclusive('unreadable', problems);
   if (rollout.is === 'running') return inconclusive('rollout', `${problems}, and the rollout has not ended`);
 
   const hopeful = affected.filter((trend) => isHopeful(trend, evidence));
-  const failure = {
-    message: `Not recovered: ${problems}.`,
-    ...(isRollbackSafe(affected, evidence) && { isRollbackSafe: true as const }),
-  };
+  const message = `Not recovered: ${problems}.`;
+  // A verdict that can undo the fix needs every read.
+  const reject = (verdict: 'worse' | 'no_effect'): Assessment =>
+    unknown.length > 0
+      ? inconclusive('unreadable', problems)
+      : { verdict, message, ...(isRollbackSafe(affected, evidence) && { isRollbackSafe: true }) };
   if (failing.some((trend) => isWorse(trend, affected))) {
     const [improved] = hopeful;
     if (improved)
       return inconclusive('mixed', `${problems}, although ${improved.indicator.name} got better after the fix`);
-    const lagging = findLaggingSymptom(failing, affected, evidence);
-    if (lagging) return inconclusive('mixed', `${problems}, and ${lagging.indicator.name} cannot show the fix yet`);
-    return { verdict: 'worse', ...failure };
+    const symptoms = affected.filter(({ before, indicator }) => before === 'bad' && indicator.evidence === 'direct');
+    if (symptoms[0] && symptoms.every((trend) => isLagging(trend, evidence)))
+      return inconclusive('mixed', `${problems}, and ${symptoms[0].indicator.name} cannot show the fix yet`);
+    return reject('worse');
   }
   if (affected.some((trend) => !failing.includes(trend) && isUnsettled(trend, evidence))) return undefined;
   // Until a rollout is complete, a smaller failure may be due to the old pods, and a pause to a restart.
   const lasting = rollout.is === 'complete' ? hopeful : hopeful.filter(({ hasPassed }) => hasPassed);
-  const hasHelped = lasting.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
-  if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)
-    return { verdict: 'better', reason: 'partial', message: failure.message };
-  return { verdict: 'no_effect', ...failure };
+  const helped = lasting.find((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
+  if (helped) return { verdict: 'better', reason: 'partial', message: `${message} ${describeImprovement(helped)}` };
+  if (otherFaults.length > 0 || otherFix !== undefined) return { verdict: 'better', reason: 'partial', message };
+  return reject('no_effect');
 }
 
 /** Rows 14 to 17: nothing shows yet that the fix has worked or failed. */

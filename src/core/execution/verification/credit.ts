@@ -1,7 +1,7 @@
 // A plan gets credit for a recovery only if the failure ended as the plan took effect.
 import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { wasDisturbed } from './controls.ts';
-import { selectBefore, selectLastRun, sumSeconds } from './timeline.ts';
+import { isBad, selectBefore, selectLastRun, sumSeconds } from './timeline.ts';
 import { hasEnoughRequests, listTrends, type Trend } from './trend.ts';
 import { getLongestPause, patience } from './window.ts';
 
@@ -20,10 +20,28 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
   // A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show.
   if (symptoms.some(({ indicator }) => indicator.kind === 'availability')) return false;
   const requests = symptoms.filter(({ indicator }) => indicator.kind === 'requests');
-  if (requests.length > 0 && requests.every((trend) => hadEndedBefore(trend, settings.gapFactor))) return true;
-  const prompt = requests.length > 0 ? requests : symptoms.filter(({ indicator }) => indicator.kind === 'errors');
+  const errors = symptoms.filter(({ indicator }) => indicator.kind === 'errors');
+  if (hadAllEndedBefore(requests, errors, settings.gapFactor)) return true;
+  const prompt = requests.length > 0 ? requests : errors;
   return !isDelayExplained && prompt.length > 0 && prompt.every(hasOutlastedFix);
 }
+
+/** A count cannot tell when within its period a failure ended. If the logged errors ended in that period, they do. */
+function hadAllEndedBefore(requests: readonly Trend[], errors: readonly Trend[], gapFactor: number): boolean {
+  const end = findEndOfErrors(errors, gapFactor);
+  const endedWithErrors = (trend: Trend) =>
+    end !== undefined && getLastFailure(trend) <= Math.min(0, end + 2 * (trend.indicator.stepSeconds ?? 0));
+  return requests.length > 0 && requests.every((trend) => hadEndedBefore(trend, gapFactor) || endedWithErrors(trend));
+}
+
+/** Returns the time of the last error, if the most frequent one should have recurred between then and the fix. */
+function findEndOfErrors(errors: readonly Trend[], gapFactor: number): number | undefined {
+  const pauses = errors.map(({ indicator }) => getLongestPause(indicator)).filter((seconds) => seconds > 0);
+  const end = Math.max(...errors.map(getLastFailure));
+  return -end > gapFactor * Math.min(...pauses) ? end : undefined;
+}
+
+const getLastFailure = ({ indicator }: Trend): number => indicator.measurements.findLast(isBad)?.to ?? 0;
 
 function hadEndedBefore({ indicator }: Trend, gapFactor: number): boolean {
   const good = selectLastRun(selectBefore(indicator.measurements), 'good');

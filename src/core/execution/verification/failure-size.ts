@@ -109,8 +109,10 @@ function compareRequests(fault: RequestFault, period: Timeline): Comparison {
   const spread = (meanShare * pauseSeconds) / seconds;
   // A fault that had eased by itself is no measure of what the fix has done.
   const hasRisenAgain = fault.easedShare !== undefined && share >= fault.easedShare + worseMargin;
-  if (share < parts.maxReduced * (meanShare - spread)) return hasRisenAgain ? 'unchanged' : 'reduced';
-  const hasSample = Math.round(sumFailures(period)) >= minSample;
+  const failures = Math.round(sumFailures(period));
+  const isSmaller = share < parts.maxReduced * (meanShare - spread);
+  if (isSmaller && failures >= minExpectedFailures) return hasRisenAgain ? 'unchanged' : 'reduced';
+  const hasSample = failures >= minSample;
   const margin = Math.min(worseMargin, Math.max(smallShare.minMargin, smallShare.rise * sustainedShare));
   if (share < sustainedShare + margin) {
     const isLevel = share >= parts.minUnchanged * (meanShare + spread) && !isShareFalling(period);
@@ -132,7 +134,7 @@ function describeFault(indicator: Indicator): RequestFault {
   const { measurements, stepSeconds = 0 } = indicator;
   const before = selectBefore(measurements);
   const fault = before.slice(before.findIndex(isBad));
-  const { mean = 0, peak = 1 } = getSize(fault) ?? {};
+  const mean = getMeanValue(fault) ?? 0;
   const lastPause = sumSeconds(selectLastRun(fault, 'good'));
   const longestPause = Math.max(lastPause, getMeasuredPause(indicator) - stepSeconds);
   // A period that begins with a burst has whole cycles once its last pause is completed.
@@ -141,13 +143,11 @@ function describeFault(indicator: Indicator): RequestFault {
   // The first burst may have been cut short, as by the start of the measurements.
   const starts = listRuns(fault, 'bad').slice(0, 2);
   const meanShare = Math.max(...starts.map(([start]) => getCycleShare(selectSince(fault, start?.from ?? 0))));
-  // The steps at both ends of a pause hide a part of it. Steps that all have the same share hide nothing.
-  const hiddenPause = 2 * stepSeconds * (1 - mean / peak);
   return {
     meanShare,
     sustainedShare: Math.max(mean, ...listSustainedShares(fault)),
     easedShare: fault.every(isBad) ? getLatestShare(indicator) : undefined,
-    pauseSeconds: longestPause + hiddenPause,
+    pauseSeconds: Math.max(lastPause, getMeasuredPause(indicator)),
     requestsPerSecond: sumTotals(fault) / sumSeconds(fault),
   };
 }

@@ -37,26 +37,19 @@ export function groupTrends(evidence: RecoveryEvidence): Groups {
   return {
     affected: select('affected'),
     notPassed: select('affected', 'neighbor').filter(({ hasPassed }) => !hasPassed),
-    unknown: select('affected', 'neighbor', 'control').filter(
-      (trend) => trend.after.at(-1)?.is === 'unknown' && !isRedundant(trend, failures),
-    ),
+    unknown: select('affected', 'neighbor', 'control').filter(({ after }) => after.at(-1)?.is === 'unknown'),
     disturbed: trends.filter(({ indicator }) => showsDisturbance(indicator, recently)),
     otherFaults: select('other_fault').filter(({ after }) => after.at(-1)?.is === 'bad'),
   };
 }
 
-/** Whether requests never showed a fault that another count of them still shows, as in the log of pods that get no traffic. */
-function isRedundant(trend: Trend, failures: readonly Trend[]): boolean {
-  const getSubject = ({ indicator: { kind, resource } }: Trend) =>
-    kind === 'requests' && resource && formatResource(resource);
-  const subject = getSubject(trend);
-  if (!subject || trend.indicator.relation !== 'affected' || trend.before !== 'good') return false;
-  return failures.some((other) => other.before === 'bad' && getSubject(other) === subject);
-}
+/** Whether an indicator could speak for a fix. An affected one that was good can only show more harm. */
+export const canSpeakForFix = ({ indicator, before }: Trend): boolean =>
+  indicator.relation !== 'affected' || before !== 'good';
 
 /** Whether a direct indicator has been bad for long enough to count against the fix. */
 export function isFailing(trend: Trend, { rollout, hasBacklog }: RecoveryEvidence): boolean {
-  const { indicator, change, hasRelapsed, badSeconds, after } = trend;
+  const { indicator, before, change, hasRelapsed, badSeconds, after } = trend;
   if (indicator.evidence !== 'direct' || rollout.effectAt === undefined) return false;
   const isPartOfRollout = indicator.kind === 'availability' || indicator.kind === 'check';
   // A rollout that has stalled or failed has had its time already.
@@ -64,10 +57,8 @@ export function isFailing(trend: Trend, { rollout, hasBacklog }: RecoveryEvidenc
   if (change === 'worse') return badSeconds >= patience.worse;
   if (rollout.is === 'running' || hasBacklog) return false;
   if (change === 'reduced' || hasRelapsed) return badSeconds >= patience.lingering;
-  // Without a baseline, an outage cannot be called worse, but it is as urgent.
-  const isUrgent =
-    trend.before === 'unknown' && indicator.kind === 'requests' && (after.at(-1)?.value ?? 0) >= outageShare;
-  return badSeconds >= (isUrgent ? patience.worse : patience.unchanged);
+  // Only a fault that is known to be the old one gets time to fade.
+  return badSeconds >= (before === 'bad' ? patience.unchanged : patience.worse);
 }
 
 /** Whether anything speaks for the fix. Pods that are healthy only until they crash do not. */
@@ -111,13 +102,8 @@ export function provesRecovery({ indicator, before, after }: Trend): boolean {
   return indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0;
 }
 
-/** If only new failures are known, finds a symptom whose source has had no time to show that the fix has ended it. */
-export function findLaggingSymptom(failing: readonly Trend[], affected: readonly Trend[], evidence: RecoveryEvidence) {
-  const { rollout, elapsedSeconds } = evidence;
-  if (rollout.is !== 'complete' || failing.some(({ before }) => before === 'bad')) return undefined;
-  const seconds = elapsedSeconds - (rollout.effectAt ?? 0);
-  return affected.find(
-    ({ before, indicator: { lagSeconds = 0, delaySeconds = 0 } }) =>
-      before === 'bad' && seconds < lagSeconds + delaySeconds,
-  );
+/** Whether an indicator's source has had no time yet to show what a complete fix has done. */
+export function isLagging({ indicator }: Trend, { rollout, elapsedSeconds }: RecoveryEvidence): boolean {
+  const { lagSeconds = 0, delaySeconds = 0 } = indicator;
+  return rollout.is === 'complete' && elapsedSeconds - (rollout.effectAt ?? 0) < lagSeconds + delaySeconds;
 }

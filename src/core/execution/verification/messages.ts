@@ -26,10 +26,14 @@ function describeProblem({ indicator: { name, kind }, after }: Trend): string {
   if (after.length === 0) return `there is no measurement of ${name} since the fix took effect`;
   const latest = after.findLast(({ is }) => is !== 'good');
   if (latest === undefined) return `too little of ${name} was measured to show a recovery`;
+  if (latest.is === 'unknown') return latest.message ?? `${name} could not be read`;
   if (kind !== 'requests' || !isBad(latest)) return latest.message ?? `${name} did not stay healthy`;
   const share = getMeanValue(after.slice(after.findIndex(isBad), after.length - selectLastRun(after, 'good').length));
   return `${Math.max(1, Math.round(100 * (share ?? 1)))} % of ${name} failed`;
 }
+
+/** Says why a fix that was not enough is kept. */
+export const describeImprovement = ({ indicator }: Trend): string => `An improvement shows in ${indicator.name}.`;
 
 /** Says what a recovery rests on. */
 export function describeRecovery(

@@ -51,8 +51,6 @@ export interface Trend {
 const minEndedSeconds = 10;
 /** Rare failures after a fix count as this share, so that they cannot ask for ever more requests as proof. */
 const minRemainingShare = 0.1;
-/** Stray failures add up over the minutes for which a reduced failure is watched. */
-const minLeftoverFailures = 5;
 /** A metric is falling if its excess has shrunk to this part within this time. */
 const fall = { part: 0.9, seconds: 60 };
 
@@ -114,9 +112,7 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
     const withoutFault = before === 'good' ? 'worse' : 'unchanged';
     const change = before === 'bad' ? compareWithFault(indicator, failure) : withoutFault;
     const isDecided = change !== 'undecided' && change !== 'elevated';
-    const observed = failure.filter(isConclusive);
-    const isFew = isStray(indicator, observed, change === 'reduced' ? minLeftoverFailures : minFailures);
-    const isClear = isDecided && !isFew && !isFalling(indicator, failure);
+    const isClear = isDecided && !isStray(indicator, failure.filter(isConclusive)) && !isFalling(indicator, failure);
     return {
       ...common,
       change,
@@ -131,12 +127,12 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   return { ...common, change, hasRelapsed: false, badSeconds: 0 };
 }
 
-/** Requests that went on failing after the fix must succeed for as long again, or else any long pause would end them. */
+/** Requests that failed some time after the fix must succeed for as long again, or else any long pause would end them. */
 function getRequiredSeconds(indicator: Indicator, { effectAt, windowSeconds, isDelayExplained }: Timing): number {
   const { kind, measurements, lagSeconds = 0 } = indicator;
   const failure = selectFailure(selectSince(measurements, effectAt + lagSeconds));
   if (kind !== 'requests' || isDelayExplained || isStray(indicator, failure.filter(isBad))) return windowSeconds;
-  return Math.max(windowSeconds, Math.min(patience.lingering, sumSeconds(failure)));
+  return Math.max(windowSeconds, Math.min(patience.lingering, (failure.at(-1)?.to ?? 0) - effectAt - lagSeconds));
 }
 
 /** Says whether an indicator showed a problem before the fix. Without any request, it showed nothing. */

@@ -83,5 +83,5 @@ function listQuietSeconds({ kind, stepSeconds = 0 }: Indicator, failures: readon
 }
 
 /** Whether bad measurements rest on too few failed requests to mean anything. */
-export const isStray = ({ kind }: Indicator, bad: readonly Measurement[], min = minFailures): boolean =>
-  kind === 'requests' && bad.every(({ total }) => total !== undefined) && Math.round(sumFailures(bad)) < min;
+export const isStray = ({ kind }: Indicator, bad: readonly Measurement[]): boolean =>
+  kind === 'requests' && bad.every(({ total }) => total !== undefined) && Math.round(sumFailures(bad)) < minFailures;

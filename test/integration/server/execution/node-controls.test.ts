@@ -20,7 +20,7 @@ interface SystemPod {
   node?: string;
   createdAt?: number;
   readiness?: { status: 'True' | 'False'; since: number };
-  probe?: { message: string; count: number; at: number };
+  probe?: { message: string; count: number; since: number; at: number };
   error?: 'Forbidden' | 'Unavailable';
   /** Whether the incident belongs to a project that owns only its namespace. */
   isOutsideProject?: boolean;
@@ -29,6 +29,7 @@ interface SystemPod {
 const timeouts = {
   message: 'Readiness probe failed: Get "http://10.244.0.2:8181/ready": context deadline exceeded',
   count: 3,
+  since: -60,
   at: 10,
 };
 
@@ -45,7 +46,12 @@ async function applyFix(system: SystemPod, outageSeconds = 200) {
       conditions: [{ type: 'Ready', status: readiness.status, lastTransitionTime: toTime(readiness.since) }],
     });
     const failure =
-      probe && event(dns, 'Unhealthy', probe.message, { count: probe.count, lastTimestamp: toTime(probe.at) });
+      probe &&
+      event(dns, 'Unhealthy', probe.message, {
+        count: probe.count,
+        firstTimestamp: toTime(probe.since),
+        lastTimestamp: toTime(probe.at),
+      });
     return [
       { ...dns, spec: { ...(cart?.spec as object), ...(node && { nodeName: node }) } },
       ...(failure ? [failure] : []),
@@ -134,6 +140,7 @@ test('investigates that alert if the disturbance lasts for 15 minutes', async ()
 
 test.each<[string, SystemPod, string[]]>([
   ['had one timeout', { probe: { ...timeouts, count: 1 } }, ['good']],
+  ['had single timeouts over an hour', { probe: { ...timeouts, since: -3500 } }, ['good']],
   ['had timeouts before the fix', { probe: { ...timeouts, at: -30 } }, ['good']],
   ['answers its probes with an error', { probe: { ...timeouts, message: 'Readiness probe failed: 503' } }, ['good']],
   ['was unready before the fix', { readiness: { status: 'False', since: -30 } }, []],

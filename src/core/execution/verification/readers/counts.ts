@@ -29,8 +29,8 @@ const maxStepSeconds = 120;
 /** A longer period is read in parts of this length, which show the pauses of a fault. */
 const partSeconds = 30;
 const minFailedShare = 0.03;
-/** A burst has less than this share of a period that also holds a pause of one step. */
-const maxBlurredShare = 1 / 3;
+/** A count covers at least this many steps. */
+const minCoveredSteps = 1.5;
 const concurrency = 4;
 
 /** It is set once the time before the fix has been read. */
@@ -95,18 +95,14 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     const period = unread ?? (state ? undefined : baseline);
     if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
   }
-  const pauseSeconds = getHiddenPause(measurements, timing?.stepSeconds);
+  // Counts overlap, so the part of one that succeeded may have been a pause that no measurement shows.
+  const failedShare = getMeanValue(selectBefore(measurements).filter(isBad)) ?? 1;
+  const pauseSeconds = timing && Math.floor(minCoveredSteps * timing.stepSeconds * (1 - failedShare));
   return recordPeriods(
     round,
     { id, name, resource: object, kind: 'requests', relation, ...timing, pauseSeconds, state },
     measurements,
   );
-}
-
-/** Long periods that overlap make bursts of failures look like a steady, low share. Returns the pause that they can hide. */
-function getHiddenPause(measurements: readonly Measurement[], stepSeconds = 0): number | undefined {
-  const share = getMeanValue(selectBefore(measurements).filter(isBad)) ?? 1;
-  return stepSeconds > partSeconds && share < maxBlurredShare ? stepSeconds : undefined;
 }
 
 /** Selects the part of a period that has been published, unless there cannot be two samples since the fix took effect. */
@@ -152,7 +148,7 @@ async function count(
 ): Promise<RequestCount> {
   const length = period.to - period.from;
   // Periods overlap, because a counter's rise between the last sample of one and the first of the next is in neither.
-  const overlapping = Math.max(length + step / 2, 1.5 * step);
+  const overlapping = Math.max(length + step / 2, minCoveredSteps * step);
   // Requests from before the fix took effect must not count against it.
   const limit = period.from < 0 ? Infinity : period.to - (round.rollout.effectAt ?? 0);
   const seconds = Math.ceil(Math.min(overlapping, limit));

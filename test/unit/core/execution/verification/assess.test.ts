@@ -48,6 +48,8 @@ const requests = draw('requests', 'requests');
 const caller = draw('caller', 'requests', { resource: { ...cart, name: 'web' } });
 const pods = draw('pods', 'availability');
 const errors = draw('errors', 'errors');
+const frequentErrors = draw('errors', 'errors', { pauseSeconds: 3 });
+const counts = draw('counts', 'requests', { stepSeconds: 15 });
 const metric = draw('metric', 'metric', { lagSeconds: 300 });
 const cause = draw('cause', 'cause', { evidence: 'indirect' });
 const alert = draw('alert', 'alert', { evidence: 'indirect' });
@@ -101,11 +103,18 @@ test.for<[string, Indicator[], string, Options?]>([
   ['an alert resolves late', [requests('55|.'), alert('X|XXXXX.')], fixed(120)],
   ['a leak is disproved late', [pods('X|.'), leak('~|~~~~~.')], fixed(120)],
   ['a queue drains', [requests('55|5555555555.')], fixed(260), { hasBacklog: true }],
-  ['a burst follows a right fix', [requests('55|.5555.')], fixed(180)],
+  ['a burst follows a right fix', [requests('55|.5555.')], fixed(200)],
   ['a source fails briefly', [requests('55|.??.')], fixed(120)],
   ['the cause remains', [requests('55|.')], 'recovered at 60: mitigated', { plan: { remainingCause: 'it leaks' } }],
   ['errors outlast the fix', [requests('55|1111111.')], 'recovered at 280: unrelated'],
   ['errors ended before the fix', [requests('55...|.')], 'recovered at 60: unrelated'],
+  [
+    'the log shows an end within the last count',
+    [counts('55|.'), frequentErrors('5.|.')],
+    'recovered at 60: unrelated',
+  ],
+  ['requests went on failing after the log fell silent', [counts('555|.'), frequentErrors('5..|.')], fixed(60)],
+  ['an error was logged only once', [counts('55|.'), errors('5.|.')], fixed(60)],
 
   ['more requests fail', [requests('55|X')], 'worse at 40: roll_back'],
   ['a restored state fails more requests', [requests('55|X')], 'worse at 40: roll_back', restore],
@@ -126,7 +135,7 @@ test.for<[string, Indicator[], string, Options?]>([
   ['the rollout stalls', [pods('X|X')], 'no_effect at 20: roll_back', { rollout: { is: 'stalled' } }],
   ['pods that served nothing are lost', [requests('XX|X'), pods('.|X')], 'no_effect at 40: roll_back'],
   ['a control has always failed', [requests('55|5'), control('55|5')], 'no_effect at 60: roll_back'],
-  ['the earlier state is unknown', [requests('??|5')], 'no_effect at 60: confirm'],
+  ['the earlier state is unknown', [requests('??|5')], 'no_effect at 40: confirm'],
   ['the earlier state is out of date', [requests('55??|5')], 'no_effect at 60: confirm'],
   ['an improvement may have been missed', [requests('55|?5')], 'no_effect at 80: confirm'],
   ['pods become ready, and fail requests', [pods('X|.'), requests('55|5')], 'no_effect at 60: confirm'],
@@ -134,6 +143,11 @@ test.for<[string, Indicator[], string, Options?]>([
 
   ['fewer requests fail', [requests('88|2')], 'better/partial at 240: kept'],
   ['one of two workloads recovers', [requests('55|.'), caller('55|5')], 'better/partial at 60: kept'],
+  [
+    'fewer fail, and what was good is unreadable',
+    [requests('55|.'), caller('55|5'), errors('..|?')],
+    'better/partial at 60: kept',
+  ],
   ['another fault explains the rest', [requests('55|5'), otherFault('|X')], 'better/partial at 60: kept'],
   ['another fix is pending', [requests('55|5')], 'better/partial at 60: kept', { otherFix: 'pending' }],
   ['only another fault remains', [pods('X|.'), otherFault('|X')], 'better/other_fault at 60: kept, measured on'],
@@ -142,6 +156,12 @@ test.for<[string, Indicator[], string, Options?]>([
   ['one recovers and another fails', [pods('X|.'), caller('..|5')], doubt('mixed', 40)],
   ['a control fails too', [requests('55|X'), control('..|5')], doubt('disturbed', 40)],
   ['a control is unreadable during a failure', [requests('55|X'), control('..|?')], doubt('unreadable', 40)],
+  ['nothing changes, and what was good is unreadable', [requests('55|5'), errors('..|?')], doubt('unreadable', 60)],
+  [
+    'fewer fail, and a symptom is unreadable',
+    [requests('55|.'), caller('55|5'), errors('55|?')],
+    doubt('unreadable', 60),
+  ],
   ['a source stays down', [pods('X|.'), requests('55|?')], doubt('unreadable', 120)],
   ['more fails during the rollout', [requests('55|X')], doubt('rollout', 40), { rollout: { is: 'running' } }],
   [
@@ -209,4 +229,11 @@ test.for<[string, Indicator[], boolean]>([
   ['a source is down', [requests('55|.....???')], false],
 ])('whether a fault has returned if %s', ([, indicators, expected]) => {
   expect(hasFaultReturned(measureUntil(160, indicators))).toBe(expected);
+});
+
+test('a partial fix names what has improved, and what could not be read', () => {
+  const { message } = assess(measureUntil(60, [requests('55|.'), caller('55|5'), errors('..|?')]));
+  expect(message).toBe(
+    'Not recovered: 50 % of caller failed; errors could not be read. An improvement shows in requests.',
+  );
 });

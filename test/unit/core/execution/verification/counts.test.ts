@@ -6,9 +6,10 @@ import { ranAt, runToVerdict, type Shop } from './fixtures.ts';
 type Traffic = (second: number) => [requests: number, share: number];
 
 /** Verifies a fix by counted requests. Until 15 minutes before it, there were 50 a second, and none failed. */
-async function verify(before: Traffic, after: Traffic): Promise<string> {
+async function verify(before: Traffic, after: Traffic, stepSeconds = 0): Promise<string> {
   const source: Shop['source'] = {
     async countRequests({ at, seconds }) {
+      if (seconds < stepSeconds) return [];
       const end = Math.round(secondsBetween(ranAt, at));
       const count = { workload: 'cart', requests: 0, failedRequests: 0 };
       for (let second = end - seconds; second < end; second++) {
@@ -47,3 +48,15 @@ test.for<[string, Traffic, Traffic, string]>([
 ])('the verdict if %s', async ([, before, after, expected]) => {
   expect(await verify(before, after)).toBe(expected);
 });
+
+test.for([
+  { stepSeconds: 60, cycle: 90, phase: 10 },
+  { stepSeconds: 60, cycle: 150, phase: 70 },
+  { stepSeconds: 120, cycle: 180, phase: 20 },
+])(
+  'counts of $stepSeconds s do not hide that a fault returns every $cycle s',
+  async ({ stepSeconds, cycle, phase }) => {
+    const bursts: Traffic = (second) => [50, (second + 10 * cycle + phase) % cycle < 20 ? 0.6 : 0];
+    expect(await verify(bursts, bursts, stepSeconds)).toMatch(/^no_effect/);
+  },
+);

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { secondsBetween } from '../../../../../src/contracts/common/time.ts';
+import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
+import { secondsBetween, toMillis } from '../../../../../src/contracts/common/time.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import type { ProbeResult } from '../../../../../src/contracts/probes/report.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
+import { toProbeState } from '../../../../../src/core/execution/verification/readers/probes.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
@@ -91,4 +95,30 @@ test.each([
   };
   const state = { ready: 2, source: { countRequests } };
   expect(await runToVerdict(() => state, { before: state })).toMatchObject({ update: { recovery } });
+});
+
+test('a volume whose usage could not be read before the fix is looked at again', async () => {
+  const down: Shop['source'] = { read: () => Promise.reject(new MendgateError('Unavailable', 'timeout', 'Retry.')) };
+  const full: Shop['source'] = {
+    async read(signal, { at }) {
+      const values = [[toMillis(at) / 1000, 99]];
+      const series = [{ name: 'volume_used_percent', labels: { namespace: 'shop', claim: 'data' }, values }];
+      return signal === 'metrics' ? (series as never) : undefined;
+    },
+  };
+  const mount = (item: KubeObject) => ({
+    ...item,
+    spec: { containers: [{ name: 'app' }], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+  });
+  const pods = shop().pods.map(mount);
+  const fix = { plan: planAction('workload.restart'), before: { pods, source: down } };
+  expect(await runToVerdict(() => ({ pods, source: full }), fix)).toMatchObject({
+    verdict: 'inconclusive',
+    message: expect.stringContaining('shop/data'),
+  });
+});
+
+test('probes that fail are measured by their share, so that a partial fix shows', () => {
+  const results = [{ cause: 'probe.http-status' }, {}, {}, {}] as ProbeResult[];
+  expect(toProbeState(results, true)).toMatchObject({ is: 'waiting', unhealthyShare: 0.25 });
 });
