@@ -8,9 +8,9 @@ import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';
 import { findPasswordForms, findUnknownValues } from './secrets/forms.ts';
-import { blankCdkNames } from './secrets/names.ts';
 import { getOwnPatterns } from './secrets/own-patterns.ts';
 import { findContactDetails, findIdentifiers } from './secrets/personal-data.ts';
+import { blankPublicForms, findLoneTokens } from './secrets/standard-forms.ts';
 
 /** Redacts credentials, and masks other values by their form. Each function is idempotent. */
 export interface Masker {
@@ -39,9 +39,11 @@ export function createMasker(replace: Replacer): Masker {
   function mask(original: string, find: (text: string) => Iterable<Span>): string {
     if (original.length < 6 && getOwnPatterns().length === 0) return original;
     const text = blankIgnoredText(original);
-    return replaceSpans(original, mergeSpans([...find(blankCdkNames(text)), ...findPersonalData(text)]), replace);
+    return replaceSpans(original, mergeSpans([...find(blankPublicForms(text)), ...findPersonalData(text)]), replace);
   }
   const maskText = memoize((text) => mask(text, findPasswordForms));
+  // A field's value has a name, so only a log or message can have a token that stands alone.
+  const maskLog = memoize((log) => mask(log, (text) => [...findPasswordForms(text), ...findLoneTokens(text)]));
   const maskEntry = memoize((entry) => {
     const end = entry.indexOf('\0');
     return mask(entry.slice(end + 1), (text) => findUnknownValues(text, entry.slice(0, end)));
@@ -70,7 +72,7 @@ export function createMasker(replace: Replacer): Masker {
   }
 
   return {
-    text: (text) => maskText(redactor.text(text)),
+    text: (text) => maskLog(redactor.text(text)),
     json: (value, key) => visit(redactor.json(value, key), key),
   };
 }

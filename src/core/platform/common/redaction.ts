@@ -91,7 +91,7 @@ export function createRedactor(replace: Replacer): Redactor {
     // In Kubernetes objects, such fields hold the name of a Secret or of a key in it.
     const isName = name === 'key' || (/^(?:[^/]*\/.*)?secret$/i.test(name) && isPlain(value));
     const isText = nameClass === 'suspect' && /\s/.test(value);
-    return !isName && !isText && isSecretValue(nameClass, value) ? replace(value) : text(value);
+    return !isName && !isText && isSecretValue(name, nameClass, value) ? replace(value) : text(value);
   }
 
   /** An option and its value are separate items, so the items are also scanned as one line. */

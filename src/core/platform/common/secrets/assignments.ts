@@ -85,7 +85,8 @@ function findValues(text: string, name: Name): Span[] {
   const { pair, element, block, assignment, list, space } = separator.groups ?? {};
   const next = name.end + separator[0].length;
   const start = name.text.startsWith('-') ? next : spanAt(authScheme, text, next)[1];
-  const keep = (spans: Iterable<Span>) => [...spans].filter((span) => isSecretValue(name.class, text.slice(...span)));
+  const keep = (spans: Iterable<Span>) =>
+    [...spans].filter((span) => isSecretValue(name.text, name.class, text.slice(...span)));
   // In a property list, <key> holds the name of the next element.
   if (element && matchAt(/[\w .-]{1,80}<\/key>\s{0,80}<(?:string|value)>/y, text, start)) return [];
   if (element) return keep([spanAt(elementValue, text, start)]);

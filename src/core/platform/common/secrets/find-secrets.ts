@@ -3,6 +3,7 @@ import { mergeSpans, type Span } from '../../../../contracts/common/spans.ts';
 import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
 import { findAssignedSecrets } from './assignments.ts';
 import { identifierName, isGenerated, isPasswordLike, isPlain, isReference, isSecretVariable } from './names.ts';
+import { blankPublicForms, findTraceArguments } from './standard-forms.ts';
 
 /** Precedes a workload or container that is named after a program, as in `kubectl patch sts mongodb -p`. */
 const objectNamePrefix = String.raw`(?:\b(?:patch|logs) (?:-n \S{1,63} )?(?:[a-z]{1,12}[ /])?|--name[ =])[\w-]{0,63}`;
@@ -26,6 +27,8 @@ const patterns: readonly RegExp[] = [
   // Go and Oracle database addresses
   /@(?<=(?<![\w.:-])[\w.-]{1,64}:([^\s"']{1,100})@)(?:tcp6?|unix|udp)?\(/dg,
   /(?:jdbc:oracle:\w{1,8}:|sqlplus (?:-\w )?)\w{1,64}\/([^\s@]{1,200})/dg,
+  // The arguments with which JDBC, PDO and DBI connect: a data source, a user and a password
+  /\(["'](?:jdbc:|dbi:|[a-z]{3,10}:\w{1,20}=)[^"'\n]{1,300}["'], ?["'][^"'\n]{0,100}["'], ?(?:"([^"\n]{1,200})"|'([^'\n]{1,200})')/dgi,
   // .pgpass and PgBouncer's userlist.txt
   /^[\w.*-]{1,200}:(?:\d{4,5}|\*):[a-z_*][\w-]{0,63}:[\w*-]{1,64}:(\S+)$|^"[\w-]{1,64}" "([^"\n]+)"$/dgm,
   // Users in a JAAS file
@@ -128,16 +131,24 @@ export const blankIgnoredText = (text: string): string =>
 /** Finds the credentials in a text. The spans are sorted, do not overlap, and exclude existing placeholders. */
 export function findSecrets(original: string, isConfiguration = false): Span[] {
   const text = blankIgnoredText(original);
-  const spans = [...findAssignedSecrets(text), ...findVendorTokens(text)];
-  const collect = (pattern: RegExp, isSecret: (value: string, match: string) => boolean): void => {
+  const spans = [...findAssignedSecrets(text), ...findVendorTokens(text), ...findTraceArguments(text)];
+  const collect = (pattern: RegExp, isSecret: (value: string, match: string) => boolean): Span[] => {
+    const matches: Span[] = [];
     pattern.lastIndex = 0;
     for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
       const span = match.indices?.findLast(Boolean);
-      if (span && isSecret(text.slice(...span), match[0])) spans.push(span);
+      if (span && isSecret(text.slice(...span), match[0])) matches.push(span);
     }
+    return matches;
   };
-  for (const pattern of patterns) collect(pattern, (value) => !isReference(value));
-  for (const [pattern, isSecret] of candidates) collect(pattern, isSecret);
-  if (isConfiguration) for (const [pattern, isSecret] of configurationCandidates) collect(pattern, isSecret);
-  return mergeSpans(spans.filter((span) => !/^\ue000*$/.test(text.slice(...span))));
+  const known = patterns.flatMap((pattern) => collect(pattern, (value) => !isReference(value)));
+  const guessed = [...candidates, ...(isConfiguration ? configurationCandidates : [])].flatMap((item) =>
+    collect(...item),
+  );
+  // A part of an identifier may look random. A known credential is masked even there.
+  const rest = guessed.length > 0 ? blankPublicForms(text) : text;
+  const certain = [...spans, ...known].filter((span) => !isBlank(text, span));
+  return mergeSpans([...certain, ...guessed.filter((span) => !isBlank(rest, span))]);
 }
+
+const isBlank = (text: string, span: Span): boolean => /^\ue000*$/.test(text.slice(...span));

@@ -4,6 +4,7 @@
 import type { Span } from '../../../../contracts/common/spans.ts';
 import { vaultUsername } from './find-secrets.ts';
 import { toSnakeCase } from './names.ts';
+import { isUuid } from './standard-forms.ts';
 import { isRouteSegment, splitWords, withoutTerms } from './words.ts';
 
 const hasBothCases = (text: string): boolean => /[a-z]/.test(text) && /[A-Z]/.test(text);
@@ -56,13 +57,12 @@ const versionKey =
   /(?:^|_)(?:sha\d*|commit|rev|revision|digest|checksum|hash|version|build|release|tag|image|uid)(?:_|$)/;
 const nameKey =
   /(?:^|_)(?:hosts?|hostname|server|service|addr|address|names?|namespace|cluster|node|bucket|topic|queue|database|db|user|username)$/;
-const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 /** Whether a key says what a value is that would otherwise look random. */
 function isExplainedByKey(key: string, value: string): boolean {
   const words = toSnakeCase(key.slice(-80));
   if (versionKey.test(words)) return /^[a-z\d][a-z\d._+/:@-]{0,300}$/.test(value);
-  return nameKey.test(words) ? lowerCaseName.test(value) : /(?:^|_)id$/.test(words) && uuid.test(value);
+  return nameKey.test(words) ? lowerCaseName.test(value) : /(?:^|_)id$/.test(words) && isUuid(value);
 }
 
 /** The text between the punctuation of YAML, JSON, INI, TOML, XML, nginx and shell syntax, or an escape sequence. */

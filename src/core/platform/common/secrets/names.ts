@@ -1,5 +1,6 @@
 // Decides from a name and a value whether the value is a credential.
 import { LRUCache } from 'lru-cache';
+import { isKeyId, removePublicForms } from './standard-forms.ts';
 import { isOptionName, isRouteSegment } from './words.ts';
 
 /** `secret`: the value is a credential. `suspect`: it is one unless it reads like a name or a setting. */
@@ -90,28 +91,21 @@ export const isPasswordLike = (value: string): boolean =>
   !/^[a-z\d]+[_-][a-z\d_-]+$|^[A-Z\d_-]+$/.test(value) &&
   !isPlain(value);
 
-/** The end of a name such as `Shop-OrdersTable315BB997-1QW8ZK3T0XJ5N`: the CDK's hash, and CloudFormation's random suffix. */
-const cdkNameEnd = /[\dA-F]{8}-[A-Za-z\d]{12,13}(?![\w!@#$%^&*+-])(?<=-[A-Za-z][A-Za-z\d]{10,120}-\w{12,13})/g;
-
-/** Overwrites the end of each name from the CDK with U+E000, keeping all offsets, so that only the rest is judged. */
-export const blankCdkNames = (text: string): string =>
-  text.replace(cdkNameEnd, (match) => '\ue000'.repeat(match.length));
-
 /** Whether a value looks randomly generated: it has mixed case, and little of it forms words. */
 export function isGenerated(text: string): boolean {
-  const value = text.replace(cdkNameEnd, '');
+  const value = removePublicForms(text);
   const changes = value.match(/[a-z]\d*[A-Z]|[A-Z]\d+[a-z]|[A-Z]{2}[a-z]/g)?.length ?? 0;
   if (changes < Math.max(2, value.length / 16)) return false;
   const words = (value.match(/[A-Z]?[a-z]{3,}/g) ?? []).filter((word) => /[aeiouy]/i.test(word));
   return words.join('').length < value.length * (/\d/.test(value) ? 0.5 : 0.3);
 }
 
-/** Whether a value is a credential, given the class of its name. */
-export function isSecretValue(nameClass: NameClass, value: string): boolean {
+/** Whether a value is a credential, given its name and the class of that name. */
+export function isSecretValue(name: string, nameClass: NameClass, value: string): boolean {
   if (nameClass === 'other' || isReference(value)) return false;
-  return (
-    nameClass === 'secret' || (value.length >= 6 && !isPlain(value) && !isRoute(value) && !isKubernetesName(value))
-  );
+  if (nameClass === 'secret') return true;
+  const isIdentifier = isKubernetesName(value) || isKeyId(name, value) || removePublicForms(value) === '';
+  return value.length >= 6 && !isPlain(value) && !isRoute(value) && !isIdentifier;
 }
 
 /** Matches the names of values that look like keys but are not secret. */
@@ -127,7 +121,7 @@ export function isSecretVariable(name: string, value: string): boolean {
   if (/\s|:\/\//.test(value.trim())) return false;
   if (nameClass === 'suspect') {
     const isLikely = /(?:^|[_.-])(?:pass|passw\w+|secret)(?:[_.-]|$)|(?<!routing)[_.-]key$/i.test(name);
-    return (isLikely && !/^\d{1,4}$/.test(value)) || isSecretValue(nameClass, value);
+    return (isLikely && !/^\d{1,4}$/.test(value)) || isSecretValue(name, nameClass, value);
   }
   if (identifierName.test(name)) return false;
   const isOpaque = /^(?:[a-z\d]{24,}|[\da-f-]{36})$/i.test(value) && /\d/.test(value) && !isOptionName(value);

@@ -211,3 +211,67 @@ describe('a name that CloudFormation generates for a CDK app', () => {
     expect(maskVariable(name, value)).not.toContain(secret);
   });
 });
+
+describe('standard forms', () => {
+  const uuid = '1234abcd-12ab-34cd-56ef-1234567890ab';
+  const hex = '4bf92f3577b34da6a3ce929d0e0e4736';
+
+  test.each([
+    ["PDO->__construct('mysql:host=db', '§', '§')", 'shopdb2026'],
+    ["#0 /app/db.php(12): mysqli_connect('db', '§', '§', NULL, 3306)\n#1 {main}", 'swordfish'],
+    ["#3 [internal function]: ldap_bind(Object(LDAP\\Connection), '§', '§')", "it's (not) me..."],
+    [`{"trace":"#0 /app/a.php(7): App\\\\Mail::open(Array, 25, '§')\\n#1 {main}"}`, 'swordfish'],
+    ['getConnection("jdbc:postgresql://db/shop", "shop", "§")', 'swordfish'],
+    ["DBI->connect('dbi:Pg:dbname=shop','shop','§')", 'swordfish'],
+    ['Please use the following password to proceed to installation:\n\n§\n\nThis may also be found', hex],
+    ['Zum Entsperren:\r\n2026-03-09T08:15:00.123456789Z   §\r\n', hex],
+    ['§', hex],
+  ])('masks the credential in %j', (form, secret) => {
+    const masked = form.replaceAll('§', 'secret:redacted');
+    expect(maskText(form.replaceAll('§', secret))).toBe(masked);
+    expect(maskText(masked)).toBe(masked);
+  });
+
+  test.each([
+    "#1 /app/index.php(3): require('/app/db.php')",
+    "$this->Router->get('/orders', 'list');",
+    `HEAD is\n${hex}9f2c4e6a\n`,
+    `{"KeyId":"${uuid}"}`,
+  ])('keeps the text %j', (text) => expect(maskText(text)).toBe(text));
+
+  test.each([
+    ['KMS_KEY_ID', uuid],
+    ['kmsMasterKeyId', `mrk-${hex}`],
+    ['KMS_KEY', `arn:aws:kms:eu-west-1:111122223333:key/${uuid}`],
+    ['FLOW', 'arn:aws-cn:states:cn-north-1:111122223333:stateMachine:Orders8D3C21F0-x7Kq2LmP9aZt'],
+    ['SOURCE', 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:prod/db-a1B2c3'],
+    ['AUTH_POOL', 'eu-west-1_x7Kq2LmP9'],
+    ['ISSUER', 'https://cognito-idp.us-east-1.amazonaws.com/us-east-1_x7Kq2LmP9'],
+    ['DB_URL', 'jdbc:mysql://db:3306/shop?useSSL=true&characterEncoding=utf8&serverTimezone=UTC'],
+    ['DB_URL', 'mongodb://db/shop?replicaSet=rs0&amp;connectTimeoutMS=3000&retryWrites=true'],
+    ['DB_OPTIONS', 'useUnicode=true&socketTimeout=30000&tcpKeepAlive=true'],
+  ])('keeps %s=%s', (name, value) => {
+    const objects = [...configure(name, value), { data: { file: `port: 80\n${name}: ${value}\n` } }];
+    expect(maskJson(objects)).toEqual(objects);
+    expect(maskText(`using ${name}=${value}`)).toContain(value);
+  });
+
+  test.each([
+    ['VAULT_SECRET_ID', '§', uuid],
+    ['SESSION_ID', '§', uuid],
+    ['API_KEY', '§', uuid],
+    ['KMS_KEY_ID', '§', 'x7Kq2LmP9aZtW4'],
+    ['DB_PASSWORD', 'eu-west-1_§', 'x7Kq2LmP9'],
+    ['POOL', 'eu-west-1_§', 'x7Kq2LmP9aZtW4'],
+    ['TARGET', 'arn:aws:sns:eu-west-1:111122223333:alerts:§', uuid],
+    ['TARGET', 'arn:aws:iam::111122223333:role/app,§', 'x7Kq2LmP9aZt'],
+    ['DB_URL', 'jdbc:mysql://db/shop?useSSL=true&password=§&ssl=1', 'swordfish'],
+    ['DB_URL', 'jdbc:mysql://db/shop?useSSL=true&gate=§&ssl=1', 'Salt&Pepper'],
+  ])('still masks the secret in %s=%s', (name, form, secret) => {
+    expect(JSON.stringify(maskJson(configure(name, form.replace('§', secret))))).not.toContain(secret.slice(0, 7));
+  });
+
+  test.each(["A->b('", "A->b('a', ", '("jdbc:', 'arn:aws:s3:::', '=a&'])('reads many repetitions of %s', (part) => {
+    expect(maskText(`${part.repeat(10_000)}\n${hex}`).includes(hex)).toBe(false);
+  });
+});
