@@ -5,6 +5,7 @@ import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
+import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
 import type { ShownRisk } from '../../src/contracts/remediation/description.ts';
 
 const severityColors = {
@@ -37,7 +38,7 @@ export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Bad
 /** Badge that marks content written by a model. */
 export const LlmLabel = (): ReactNode => (
   <span className="mg-badge mg-badge-llm">
-    <Icon name="gen-ai" size="small" /> LLM-generated
+    <Icon name="gen-ai" size="small" /> {opinionLabel}
   </span>
 );
 

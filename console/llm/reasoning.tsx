@@ -4,7 +4,8 @@ import ColumnLayout from '@cloudscape-design/components/column-layout';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { type Finding, listJudgedCommands } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
 import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/llm/reasoning.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
@@ -103,13 +104,16 @@ export const ManualSteps = ({ finding: { resolution, ruledOut = [] } }: { findin
   resolution && (
     <SpaceBetween size="s">
       <Alert type="warning">
-        Mendgate has not verified these steps and does not run them. Text in logs or documents can mislead a model, so
-        check each command before you use it.
+        These steps are the {opinionLabel}. Mendgate has not verified them and does not run them. Text in logs or
+        documents can mislead a model, so check each command before you use it.
       </Alert>
       <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
       <StepList title="Steps" steps={resolution.steps} />
-      {resolution.commands.map((command) => (
-        <TextBlock key={command} text={command} label="Suggested read-only command" />
+      {listJudgedCommands(resolution).map(({ command, verdict }) => (
+        <div key={command}>
+          <Box variant="small">{verdict}</Box>
+          <TextBlock text={command} label="Suggested command" />
+        </div>
       ))}
       <StepList title="Rollback" steps={resolution.rollbackSteps} />
       <StepList title="Ruled out" steps={ruledOut} />

@@ -4,6 +4,7 @@ import { getSearchText, matchesStatus } from '../../src/contracts/incidents/filt
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { hasEnded, type IncidentStatus, StatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../../src/contracts/incidents/overview.ts';
+import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import { toDisplayLine } from './text.ts';
 
@@ -54,7 +55,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),
     subtitle: toDisplayLine(
-      finding ? `${finding.origin === 'llm' ? 'LLM-generated cause · ' : ''}${incident.title}` : incident.reason,
+      finding ? `${finding.origin === 'llm' ? `${opinionLabel} · ` : ''}${incident.title}` : incident.reason,
       200,
     ),
     isRun: incident.alerts === 0 && incident.runbook !== undefined && incident.diagnosis === undefined,

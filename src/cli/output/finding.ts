@@ -1,11 +1,17 @@
 import { listDiffLines } from '../../contracts/changes/report.ts';
 import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { describeMergedRules, type Finding, type SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
+import {
+  describeMergedRules,
+  type Finding,
+  listJudgedCommands,
+  type SuggestedAction,
+} from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { colorize, getTerminalWidth, riskStyle, wrap } from './terminal.ts';
@@ -47,7 +53,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
   const { object, cause, affected } = finding;
   const number = `${finding.rank}. `;
   const title = wrap(sanitizeLine(cause.title), options.width - 3);
-  const confidence = `${finding.origin === 'llm' ? 'LLM-generated, ' : ''}${Math.round(finding.confidence * 100)}% confidence`;
+  const confidence = `${finding.origin === 'llm' ? `${opinionLabel}, ` : ''}${Math.round(finding.confidence * 100)}% confidence`;
   const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
   const padding = options.width - 3 - resource.length - confidence.length;
   const lines = [
@@ -176,14 +182,16 @@ const formatExplanation = ({ explanation = [] }: Finding, options: FormatOptions
 function formatResolution({ resolution }: Finding, options: FormatOptions): string[] {
   if (resolution === undefined) return [];
   const { steps, rollbackSteps, estimatedMinutes } = resolution;
-  const heading = `Written by the LLM and not verified (about ${estimatedMinutes} min):`;
+  const heading = `${opinionLabel}, not verified (about ${estimatedMinutes} min):`;
   return [
     ...formatSection(
       'Manual',
       [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
       options,
     ),
-    ...resolution.commands.map((line) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(line)),
+    ...listJudgedCommands(resolution)
+      .flatMap(({ command, verdict }) => [`# ${verdict}`, sanitizeLine(command)])
+      .map((line) => ' '.repeat(labelWidth + hangingIndent) + line),
     ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
   ];
 }

@@ -1,4 +1,5 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { OfflineInvestigation } from '../../runtime/local/offline-investigation.ts';
 import { type FormatOptions, formatSection } from './finding.ts';
 import { colorize } from './terminal.ts';
@@ -12,7 +13,7 @@ export function formatInvestigation({ steps, notes, usage }: OfflineInvestigatio
     ...(options.verbose && tool !== 'answer' ? [reason] : []),
   ]);
   return [
-    colorize('bold', 'LLM investigation'),
+    `${colorize('bold', 'LLM investigation')} (the reasons are the ${opinionLabel})`,
     ...formatSection('Steps', lines.map(sanitizeLine), options),
     ...formatSection('Notes', notes.map(sanitizeLine), options),
     ...formatSection('Usage', [`${calls} calls, ${inputTokens + outputTokens} tokens, ${cost}`], options),

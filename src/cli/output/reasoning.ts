@@ -2,6 +2,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
+import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { Question } from '../../contracts/llm/question.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
 import { formatSection, getFormatOptions } from './finding.ts';
@@ -16,7 +17,7 @@ const formatPassage = (citation: Citation): string =>
 
 /** Formats a model's answer or summary with the sources that it cites. */
 const formatCitedText = (label: string, { text, sources, model }: CitedText): string[] => [
-  ...section(label, [...text.split('\n'), `Written by the LLM ${model}.`]),
+  ...section(label, [`${opinionLabel} (${model}):`, ...text.split('\n')]),
   ...section('Sources', sources.map(formatSource)),
 ];
 
@@ -55,7 +56,7 @@ export function formatReasoning({ reasoning, summary }: IncidentDetails): string
 
 const formatTriage = (triage: LlmTriage): string[] => [
   ...section('LLM', [
-    `${triage.severity}, ${triage.category} (advice from ${triage.model}): ${triage.summary}`,
+    `${triage.severity}, ${triage.category} (${opinionLabel}, from ${triage.model}): ${triage.summary}`,
     ...(triage.likelyFalsePositive ? ['The alert may be a false positive.'] : []),
     `Likely cause: ${triage.likelyCause}`,
     ...triage.recommendedActions.map((action) => `- ${action}`),

@@ -3,6 +3,7 @@ import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { formatVerdict } from '../config/guard.ts';
 import { ActionCall, Opinion, Origin, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
 import { CitedLine, EvidenceLine, FailedRead, LogStore } from './evidence.ts';
@@ -34,11 +35,19 @@ const resolutionLine = z.string().max(400);
 export const Resolution = z.strictObject({
   steps: z.array(resolutionLine).min(1).max(20),
   estimatedMinutes: z.int().min(1).max(1440),
-  /** Read-only commands. Those that write are rendered from a plan. */
+  /** The commands that the command guard knows to be read-only. */
   commands: z.array(resolutionLine).max(10),
+  /** The commands that the command guard neither allows nor refuses. */
+  commandsToReview: z.array(resolutionLine).max(10).optional(),
   rollbackSteps: z.array(resolutionLine).max(10),
 });
 export type Resolution = z.infer<typeof Resolution>;
+
+/** Lists the commands of a resolution, each with the verdict to show beside it. */
+export const listJudgedCommands = ({ commands, commandsToReview = [] }: Resolution) => [
+  ...commands.map((command) => ({ command, verdict: formatVerdict({ verdict: 'allow' }) })),
+  ...commandsToReview.map((command) => ({ command, verdict: formatVerdict({ verdict: 'review' }) })),
+];
 
 /** Evidence about a pod also names that pod, the container if there is one, and the time of collection. */
 const FindingEvidence = EvidenceLine.extend({

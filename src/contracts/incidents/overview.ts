@@ -3,6 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { formatUtcMinute, Instant } from '../common/time.ts';
 import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
+import { opinionLabel } from '../llm/opinion.ts';
 import type { Incident } from './incident.ts';
 import { getStatusName } from './lifecycle.ts';
 
@@ -107,9 +108,9 @@ export const getEventHeading = (headings: Record<string, string>, event: string,
 
 type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'confidence'>;
 
-/** Says how far to trust the cause, as in `LLM-generated, 70% confidence`. Empty if there is nothing to say. */
+/** Says how far to trust the cause, as in `LLM's opinion, 70% confidence`. Empty if there is nothing to say. */
 const describeTrust = ({ isFromLlm, confidence }: Cause): string =>
-  [isFromLlm && 'LLM-generated', confidence !== undefined && `${Math.round(confidence * 100)}% confidence`]
+  [isFromLlm && opinionLabel, confidence !== undefined && `${Math.round(confidence * 100)}% confidence`]
     .filter(Boolean)
     .join(', ');
 

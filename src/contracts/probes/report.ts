@@ -3,6 +3,7 @@ import { Severity } from '../alerts/alert.ts';
 import { Instant } from '../common/time.ts';
 import { Finding } from '../diagnosis/diagnosis.ts';
 import { AgentStep } from '../llm/investigation.ts';
+import { opinionLabel } from '../llm/opinion.ts';
 import { ActionCall, Origin, Risk } from '../remediation/plan.ts';
 import { ServiceName } from './manifest.ts';
 import { ContainerMetrics, ContainerState } from './observations.ts';
@@ -117,7 +118,7 @@ export function listIssueFacts(issue: Issue): { label: string; text: string }[] 
     { label: 'Same cause', text: issue.grouped.join(', ') },
     { label: 'Affected', text: issue.affected.map(({ name }) => name).join(', ') },
     ...issue.evidence.map(({ from, message }) => ({ label: 'Evidence', text: `${from}: ${message}` })),
-    { label: 'LLM', text: issue.hypothesis ?? '' },
+    { label: 'LLM', text: issue.hypothesis ? `${issue.hypothesis} (${opinionLabel})` : '' },
     { label: 'Metrics', text: issue.metrics ? formatMetrics(issue.metrics) : '' },
     { label: 'Next step', text: issue.advice },
   ].filter(({ text }) => text !== '');

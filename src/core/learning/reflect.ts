@@ -6,6 +6,7 @@ import { type Episode, type FailureMode, hasEndedSymptom, type Reflection } from
 import { formatFix } from '../../contracts/learning/format.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
+import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { buildIdSchema } from '../llm/structured-output.ts';
 import { loadConfiguration } from '../llm/unknown-names.ts';
@@ -97,10 +98,16 @@ export function mergeReflections(rules: Reflection, llm: Reflection | undefined)
   return {
     ...llm,
     origin: 'llm',
-    insights: [...rules.insights, ...llm.insights.slice(0, 5)],
-    suggestions: [...llm.suggestions.slice(0, 5), ...remaining],
+    insights: [...rules.insights, ...llm.insights.slice(0, 5).map(labelAsOpinion)],
+    suggestions: [
+      ...llm.suggestions.slice(0, 5).map((item) => ({ ...item, reason: labelAsOpinion(item.reason) })),
+      ...remaining,
+    ],
   };
 }
+
+/** The model's lessons are shown in one list with those of the rules. */
+const labelAsOpinion = (text: string): string => toStoredText(`${opinionLabel}: ${text}`);
 
 /** All cycles share this time, because the next attempt waits for them. */
 const timeLimitSeconds = 60;

@@ -10,7 +10,7 @@ const browser = setUpBrowser();
 
 async function expectLabeledPlainText(page: Page, text: string): Promise<void> {
   await page.getByText(`${text} ${markup}`).waitFor();
-  await page.getByRole('tabpanel').getByText('LLM-generated').first().waitFor();
+  await page.getByRole('tabpanel').getByText("LLM's opinion").first().waitFor();
   expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
 }
 

@@ -8,6 +8,8 @@ import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-l
 import { attemptLabels, getStatusName, hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
+import { opinionLabel } from '../../../contracts/llm/opinion.ts';
+import { getOrigin } from '../../../contracts/remediation/plan.ts';
 
 const maxListItems = 20;
 const maxTimelineRows = 200;
@@ -105,7 +107,7 @@ const formatTime = (at: Instant): string => at.slice(0, 19).replace('T', ' ');
 function describeSummary({ incident, summary }: IncidentDetails, durations: IncidentDurations): string[] {
   const { triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds } = durations;
   return [
-    summary ? `${escapeText(summary.text)} _(Written by an LLM.)_` : '',
+    summary ? `${escapeText(summary.text)} _(${opinionLabel})_` : '',
     formatList([
       `Status: ${getStatusName(incident)} (${incident.reason})`,
       `Severity: ${incident.correction?.severity ?? incident.triage?.severity ?? 'not triaged'}`,
@@ -133,15 +135,16 @@ function describeImpact({ findings, alerts }: IncidentDetails): string[] {
 function describeCauses({ incident, findings }: IncidentDetails): string[] {
   // A later investigation of the recovered system finds nothing, but the stored findings remain.
   const latest = incident.diagnosis?.findings ?? [];
-  const causes = latest.length > 0 ? latest : findings.map(({ analysis }) => analysis);
+  const causes =
+    latest.length > 0 ? latest : findings.map(({ analysis }) => ({ ...analysis, origin: getOrigin(analysis) }));
   const correction = incident.correction?.likelyCause;
   return [
     correction ? `According to a responder: ${escapeText(correction)}` : '',
     causes.length === 0 ? 'Mendgate did not identify a cause.' : '',
     ...causes
       .slice(0, maxListItems)
-      .flatMap(({ cause, object, confidence, evidence }) => [
-        `### ${escapeText(cause.title)}`,
+      .flatMap(({ cause, object, confidence, evidence, origin }) => [
+        `### ${escapeText(cause.title)}${origin === 'llm' ? ` (${opinionLabel})` : ''}`,
         `${escapeText(formatResource(object))}, confidence ${formatRate(confidence)}.`,
         formatList(evidence.map((line) => `${formatCitedLine(line)} (${line.from})`)),
       ]),

@@ -117,7 +117,9 @@ function resolveStep(
   }
   const action = listOfferedActions(subject).find((item) => item.id === id);
   if (action === undefined)
-    return { refused: `${id} is not a candidate plan, an active runbook or an action that \`propose\` lists` };
+    return {
+      refused: `${/^[\w.-]+$/.test(id) ? id : 'its action'} is not a candidate plan, an active runbook or an action that \`propose\` lists`,
+    };
   const parsed = getParamsSchema(action).safeParse(params);
   if (!parsed.success)
     return {

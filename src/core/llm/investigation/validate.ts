@@ -191,12 +191,15 @@ function addFacts(
   };
 }
 
-function cleanResolution({ steps, commands, rollbackSteps, estimatedMinutes }: Resolution): Resolution {
+function cleanResolution(resolution: Resolution): Resolution {
+  const { steps, commands, commandsToReview = [], rollbackSteps, estimatedMinutes } = resolution;
+  const cleanCommands = (lines: string[]) => lines.map(sanitizeReply).filter((line) => line.length <= 400);
   const cleanAll = (lines: string[]) => lines.map((line) => truncateText(sanitizeReply(line), 400));
   return {
     steps: cleanAll(steps),
     estimatedMinutes,
-    commands: commands.map(sanitizeReply).filter((command) => command.length <= 400),
+    commands: cleanCommands(commands),
+    ...(commandsToReview.length > 0 && { commandsToReview: cleanCommands(commandsToReview) }),
     rollbackSteps: cleanAll(rollbackSteps),
   };
 }

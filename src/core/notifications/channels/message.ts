@@ -8,6 +8,7 @@ import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
+import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { describePlan, getPlanRisk } from '../../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
@@ -139,7 +140,7 @@ async function describeAnswer(
   const title = sanitize(`${by} asked: ${text}`);
   if (refusal !== undefined) return { title, facts: toFacts({ Plan: refusal }) };
   const facts = toFacts({
-    'Answer (LLM-generated)': answer?.text.split('\n'),
+    [`Answer (${opinionLabel})`]: answer?.text.split('\n'),
     'Not answered': failure,
     Sources: answer?.sources.map(({ id, from }) => `[${id}] ${from}`).join(', '),
     Note: notes?.join(' '),
