@@ -76,7 +76,9 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
   const actions = incident.diagnosis?.findings.flatMap((finding) => finding.actions) ?? [];
   const rollbacks = pending
     .flatMap(({ plan, alternatives }) => [plan, ...alternatives].map(({ action }) => ({ action, plan })))
-    .filter(({ action }) => action.id === 'workload.roll-back')
+    .filter(({ action, plan }) =>
+      [action.id, ...(action === plan.action ? (plan.sameAs ?? []) : [])].includes('workload.roll-back'),
+    )
     .map(({ action, plan }) => action.target ?? plan.preconditions[0]?.object ?? plan.target);
   const isBusy = incident.status === 'open' || incident.status === 'running';
   const requestable = controls

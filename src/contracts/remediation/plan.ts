@@ -225,6 +225,8 @@ export const Plan = z.strictObject({
   remainingCause: z.string().optional(),
   pattern: z.string(),
   action: ActionCall,
+  /** The other candidate actions that would make exactly the same writes. Rules about them apply to this plan. */
+  sameAs: z.array(z.string()).min(1).optional(),
   /** Where each of the action's parameters comes from. */
   sources: ValueSources,
   runbook: PlanRunbook.optional(),

@@ -107,6 +107,8 @@ export const Alternative = z.strictObject({
   /** The record of its finding, if that is not the finding of the proposed plan. */
   finding: z.string().optional(),
   action: ActionCall,
+  /** Equal for fixes that make the same writes. */
+  writesHash: z.string().optional(),
   title: z.string(),
   solution: z.string(),
   confidence: z.number().min(0).max(1),

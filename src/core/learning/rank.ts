@@ -40,7 +40,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
     .map((candidate, _, all) => ({ ...candidate, isFallback: isFallback(candidate, all) }))
     .sort((a, b) => Number(a.isFallback) - Number(b.isFallback))
     .map((candidate, _, [first = candidate]) => ({ ...candidate, ...assess(candidate, first.plan, history) }));
-  // Actions that make the same change are one choice, which ranks as the first of them does.
+  // Actions that make the same change rank as the first of them does. `selectPlan` merges them.
   const plans = [...Map.groupBy(assessed, ({ plan }) => hashFix(plan)).values()]
     .flatMap(([first, ...same]) => (first ? { ...first, same: same.map(({ plan }) => plan) } : []))
     .sort(
@@ -51,7 +51,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
         b.balance - a.balance ||
         b.estimate - a.estimate,
     )
-    .flatMap(({ plan, same }) => [plan, ...same.filter(({ action }) => !isRevertAction(action.id))]);
+    .flatMap(({ plan, same }) => [plan, ...same]);
   return { plans, refusals: checked.flatMap(({ exclusion }) => exclusion ?? []) };
 }
 

@@ -7,6 +7,7 @@ import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { buildPlan } from './build-plan.ts';
+import { hashWrites, mergeIdenticalPlans } from './same-writes.ts';
 
 /** The action that an approver selected, and any values that they entered. */
 export interface Choice {
@@ -105,7 +106,8 @@ function orderPlans({ plans, refusals }: BuiltPlans, { rank, chosen }: SelectOpt
   const { plans: ranked, refusals: exclusions } = rank?.(plans) ?? { plans, refusals: [] };
   const isChosen = ({ action }: Plan) => Number(action.id === chosen?.action);
   const weigh = ({ opinion }: Plan) => ({ recommended: 1, missing: 0, opposed: -1 })[opinion?.verdict ?? 'missing'];
-  const ordered = ranked.toSorted((a, b) => weigh(b) - weigh(a));
+  const merged = mergeIdenticalPlans(ranked.toSorted((a, b) => isChosen(b) - isChosen(a)));
+  const ordered = merged.toSorted((a, b) => weigh(b) - weigh(a));
   const best = ordered.filter((plan) => plan === ordered.find(({ action }) => action.id === plan.action.id));
   return { plans: best.sort((a, b) => isChosen(b) - isChosen(a)), refusals: [...exclusions, ...refusals] };
 }
@@ -123,12 +125,17 @@ function completeCall(calls: readonly SourcedCall[], id: string, values: ActionC
 }
 
 /** Describes a plan as an alternative. */
-export const toAlternative = ({ action, title, solution, confidence, opinion, toConfirm }: Plan): Alternative => ({
-  id: action.id,
-  action,
-  title,
-  solution,
-  confidence,
-  ...(opinion && { opinion }),
-  ...(toConfirm && { needsConfirmation: true }),
-});
+export function toAlternative(plan: Plan): Alternative {
+  const { action, title, solution, confidence, opinion, toConfirm } = plan;
+  const writesHash = hashWrites(plan);
+  return {
+    id: action.id,
+    action,
+    title,
+    solution,
+    confidence,
+    ...(opinion && { opinion }),
+    ...(toConfirm && { needsConfirmation: true }),
+    ...(writesHash && { writesHash }),
+  };
+}

@@ -57,15 +57,19 @@ function getMode(settings: AutonomySettings, { facts, record }: DecisionInput): 
   return (['assistant', 'supervised'] as const).find((mode) => modes.includes(mode)) ?? 'autonomous';
 }
 
-function isAlwaysSafe({ alwaysSafe }: AutonomySettings, { facts: { action }, record }: DecisionInput): boolean {
+/** Returns the name under which a plan is on the always-safe list, if it is. */
+function findSafeAction({ alwaysSafe }: AutonomySettings, { facts, record }: DecisionInput): string | undefined {
   const { cluster, confidence, target } = record;
-  return alwaysSafe.some(
-    (item) => item.action === action && confidence >= (item.minConfidence ?? 0) && matches(item, cluster, target),
-  );
+  const actions = [facts.action, ...(facts.sameActions ?? [])];
+  return alwaysSafe.find(
+    (item) =>
+      actions.includes(item.action) && confidence >= (item.minConfidence ?? 0) && matches(item, cluster, target),
+  )?.action;
 }
 
 function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: DecisionInput): string | undefined {
-  if (isAlwaysSafe(settings, input)) return `${input.facts.action} is on the always-safe list`;
+  const safeAction = findSafeAction(settings, input);
+  if (safeAction !== undefined) return `${safeAction} is on the always-safe list`;
   const isKnown = mode === 'autonomous' && input.record.successes >= settings.minSuccesses;
   return input.record.grant ?? (isKnown ? 'the mode is autonomous and the fix is known' : undefined);
 }
@@ -73,7 +77,7 @@ function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: Deci
 /** Finds a reason why a waiver does not cover this plan. */
 function findException({ matched }: PolicyDecision, settings: AutonomySettings, input: DecisionInput) {
   const { facts, record } = input;
-  const isSafe = isAlwaysSafe(settings, input);
+  const isSafe = findSafeAction(settings, input) !== undefined;
   if (matched === 'defaultBand' && !settings.mayWaiveDefaultBand && !isSafe)
     return 'the plan matches no rule, and autonomy may not waive the default band';
   if (facts.chosen?.isRequested) return facts.chosen.reason;

@@ -53,7 +53,18 @@ export function estimatePolicyCost({ conditions, freezes = [], limits = [] }: Po
  * @throws MendgateError `InvalidInput` if it cannot be evaluated.
  */
 export const matchesCondition = (source: string, facts: PolicyFacts): boolean =>
-  compileCondition(source).test(toVariables(facts));
+  testOwnActions(facts, (item) => compileCondition(source).test(toVariables(item)));
+
+/**
+ * Tests a plan that may have several action names. A condition that selects any of them holds, and one that makes an
+ * exception for any of them does not, so the result is the same whichever name the plan shows.
+ */
+function testOwnActions(facts: PolicyFacts, test: (facts: PolicyFacts) => boolean): boolean {
+  if (facts.sameActions === undefined) return test(facts);
+  const results = [facts.action, ...facts.sameActions].map((action) => test({ ...facts, action }));
+  const holdsForOthers = test({ ...facts, action: '' });
+  return holdsForOthers ? results.every(Boolean) : results.some(Boolean);
+}
 
 function toVariables(facts: PolicyFacts) {
   const { severity, action, cause, risk, origin = 'rules', confidence, irreversible = false } = facts;
@@ -73,16 +84,17 @@ function toVariables(facts: PolicyFacts) {
  * @returns Undefined if the result depends on those facts, or the condition fails.
  */
 export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): boolean | undefined {
-  const variables = toVariables(facts);
   const { chosen, isSimulated } = facts;
   try {
     const condition = compileCondition(source);
     if (chosen && condition.testsPresence) return undefined;
-    return condition.test({
-      ...variables,
-      ...(chosen && { incident: {} }),
-      ...(chosen?.hasChosenTarget && { target: toSimulationFlag(isSimulated) }),
-    });
+    return testOwnActions(facts, (item) =>
+      condition.test({
+        ...toVariables(item),
+        ...(chosen && { incident: {} }),
+        ...(chosen?.hasChosenTarget && { target: toSimulationFlag(isSimulated) }),
+      }),
+    );
   } catch {
     return undefined;
   }
@@ -93,7 +105,8 @@ export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): b
  * as `plan.action != 'change.revert'`, does not: it is about the plan's own action, and its exception must keep working.
  */
 export function singlesOut(source: string, facts: PolicyFacts, action: string, test = matchesCondition): boolean {
-  return test(source, { ...facts, action }) && (source.includes(action) || !test(source, { ...facts, action: '' }));
+  const { sameActions: _, ...alone } = facts;
+  return test(source, { ...alone, action }) && (source.includes(action) || !test(source, { ...alone, action: '' }));
 }
 
 /** Lists the facts of a plan once for each namespace that it changes, beginning with its own. */

@@ -1,4 +1,5 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
@@ -23,6 +24,8 @@ export interface PolicyFacts {
   severity: Severity;
   risk: Risk;
   action: string;
+  /** The other actions that would make exactly the same writes. They count as the plan's own. */
+  sameActions?: readonly string[];
   /** The other actions that the plan calls, or that would have one of its effects. */
   otherActions?: readonly string[];
   cause: string;
@@ -96,7 +99,10 @@ export function buildPolicyFacts(input: {
     severity: severity ?? defaultSeverity,
     risk: plan.action.risk,
     action: plan.action.id,
-    otherActions: listPlanActions(plan).slice(1),
+    // A revert never runs by itself, so its name can only restrict the plan.
+    ...(plan.sameAs && { sameActions: plan.sameAs.filter((id) => !isRevertAction(id)) }),
+    // An exception for one name must not lift a restriction on another, so each name is also tested alone.
+    otherActions: plan.sameAs ? [...listPlanActions(plan), ...plan.sameAs] : listPlanActions(plan).slice(1),
     cause: plan.pattern,
     cluster: formatAwsLocation(plan.target) ?? input.cluster,
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),

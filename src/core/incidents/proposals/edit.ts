@@ -80,6 +80,8 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
   const confidence = Math.min(original.confidence, sourceReliability.human);
   const plan = {
     ...original,
+    // Other values make another change.
+    sameAs: undefined,
     sources,
     confidence,
     title,

@@ -129,6 +129,12 @@ test.for<[string, Situation[], boolean]>([
     [safe({ cluster: 'main', namespace: 'prod', name: 'cart', minConfidence: 0.9 })],
     true,
   ],
+  ['a safe action with the same writes', [safe({ action: 'other' }), { facts: { sameActions: ['other'] } }], true],
+  [
+    'a safe action that is only one of its effects',
+    [safe({ action: 'other' }), { facts: { otherActions: ['other'] } }],
+    false,
+  ],
   ['another safe action', [safe({ action: 'workload.restart' })], false],
   ['an action that is safe in another cluster', [safe({ cluster: 'test' })], false],
   ['an action that is safe in another namespace', [safe({ namespace: 'test' })], false],

@@ -78,11 +78,13 @@ const maxAlternatives = 8;
 
 /** Leaves out repeated fixes, puts the opposed ones last, and gives each an ID of its own. */
 function nameAlternatives(plan: Plan, alternatives: readonly Alternative[]): Alternative[] {
-  const isSame = (a: Pick<Plan, 'action' | 'title'>, b: typeof a) =>
-    a.title === b.title && isJsonEqual(a.action, b.action);
+  const proposed = toAlternative(plan);
+  const isSame = (a: Alternative, b: Alternative) =>
+    (a.writesHash !== undefined && a.writesHash === b.writesHash) ||
+    (a.title === b.title && isJsonEqual(a.action, b.action));
   const isOpposed = ({ opinion }: Alternative) => Number(opinion?.verdict === 'opposed');
   return alternatives
-    .filter((item, index) => ![plan, ...alternatives.slice(0, index)].some((other) => isSame(item, other)))
+    .filter((item, index) => ![proposed, ...alternatives.slice(0, index)].some((other) => isSame(item, other)))
     .sort((a, b) => isOpposed(a) - isOpposed(b))
     .slice(0, maxAlternatives)
     .map((item, index, all) => {

@@ -1,0 +1,35 @@
+// Several actions can make the same change. To an approver and to a rule, they are one plan.
+import { copyAsJson } from '../../contracts/common/json.ts';
+import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
+import { type PlanStep, unwrapGitStep } from '../../contracts/remediation/step.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { hashJson } from '../platform/store/hash.ts';
+
+/** Returns what a step writes, without the source of its values and the order of its fields. */
+function toWrite(step: PlanStep): unknown {
+  if (step.type !== 'kubernetes.patch') return { ...step, source: undefined, fieldSources: undefined };
+  return [toTargetKey(step.ref), Object.fromEntries(step.changes.map(({ path, after }) => [path, { after }]))];
+}
+
+/** Identifies everything that a plan writes. It is undefined for a plan that still needs a value. */
+export function hashWrites(plan: Plan): string | undefined {
+  const writes = listAllSteps(plan).map(unwrapGitStep).map(toWrite);
+  return writes.length === 0 ? undefined : hashJson(copyAsJson({ writes })).slice(0, 20);
+}
+
+/**
+ * Keeps the first of the plans with identical writes, with its own origin, risk and warnings. It also gets the names of
+ * the others, and what an LLM said about any of them.
+ */
+export function mergeIdenticalPlans(plans: readonly Plan[]): Plan[] {
+  return [...Map.groupBy(plans, (plan) => hashWrites(plan) ?? plan).values()].flatMap((group) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const opinions = group.flatMap(({ opinion }) => opinion ?? []);
+    const opinion = opinions.find(({ verdict }) => verdict === 'recommended') ?? opinions[0];
+    // A remembered fix never runs by itself, so its name must not let another plan do so.
+    const derived = group.filter(({ strategy }) => strategy?.reason !== 'remembered');
+    const sameAs = [...new Set(derived.map(({ action }) => action.id))].filter((id) => id !== first.action.id);
+    return { ...first, ...(opinion && { opinion }), ...(sameAs.length > 0 && { sameAs }) };
+  });
+}
