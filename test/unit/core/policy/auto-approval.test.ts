@@ -21,11 +21,12 @@ interface Situation {
   autonomy?: Partial<AutonomySettings>;
   facts?: Partial<PolicyFacts>;
   record?: Partial<TrackRecord>;
+  workflow?: Partial<typeof defaults.workflow>;
   alert?: Partial<Alert>;
 }
 
-/** Returns the reason of the decision on a routine fix of one workload. */
-function explain(...parts: Situation[]): string {
+/** Decides on a routine fix of one workload. */
+function decideOn(...parts: Situation[]) {
   const merge = <K extends keyof Situation>(key: K): Situation[K] =>
     Object.assign({}, ...parts.map((part) => part[key]));
   const conditions = [
@@ -38,7 +39,7 @@ function explain(...parts: Situation[]): string {
     by: { document: 'policy', version: 1, sha256: '' },
     autonomy: { ...defaults.autonomy, ...merge('autonomy') },
     autonomyVersion: 1,
-    workflow: defaults.workflow,
+    workflow: { ...defaults.workflow, ...merge('workflow') },
   };
   const common = { cluster: 'main', confidence: 0.9 };
   const plan = { action, cause: 'memory', namespace: 'prod', workloads: 1, hasRollback: true, dryRunPassed: true };
@@ -55,8 +56,10 @@ function explain(...parts: Situation[]): string {
       unownedTarget: undefined,
     },
     now: '2027-01-04T12:00:00.000Z',
-  }).policy.reason;
+  });
 }
+
+const explain = (...parts: Situation[]): string => decideOn(...parts).policy.reason;
 
 const ask = (when: string, mayBeWaived = false): PolicyCondition => ({
   id: 'mine',
@@ -154,4 +157,13 @@ test.for<[string, Situation[], boolean]>([
   ],
 ])('whether a plan runs by itself with %s', ([, parts, expected]) => {
   expect(explain(...parts)).toMatch(expected ? approved : /^Approval is required/);
+});
+
+test('a manual alert without a severity needs the whole quorum, even if an owner selects a band', () => {
+  const override: Situation = { facts: { bandOverride: { band: 'AUTO', by: 'ada', canSkipApproval: true } } };
+  const manual: Situation = { alert: { source: 'manual' }, workflow: { approvals: { low: 2 } } };
+  for (const way of [{}, automaticRule, ...waivers]) {
+    expect(decideOn(way, manual).requiredApprovals).toBe(2);
+    expect(decideOn(way, manual, override).requiredApprovals).toBe(2);
+  }
 });

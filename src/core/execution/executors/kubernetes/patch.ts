@@ -179,7 +179,8 @@ async function deleteStuckPods({ ref }: PatchStep, context: ExecutionContext): P
   return { outcome: 'done', message: [`patched ${name}`, ...deletions].join(', ') };
 }
 
-function isStuck(pod: Pod, workload: KubeObject): boolean {
+/** Whether a StatefulSet or DaemonSet would keep an unready pod on a revision that it no longer wants. */
+export function isStuck(pod: Pod, workload: KubeObject): boolean {
   const { labels, ownerReferences } = pod.metadata;
   if (!isOwner(workload, ownerReferences) || !isActivePod(pod) || isReady(pod)) return false;
   return workload.kind === 'StatefulSet'

@@ -18,6 +18,7 @@ import { commit } from '../../store/commit.ts';
 import { sha256Hex } from '../../store/hash.ts';
 import { indexes, keys } from '../../store/keys.ts';
 import { loadItem, parseList, requireItem, skipUnreadable } from '../../store/read.ts';
+import { readRetentionTime } from '../../store/retention-time.ts';
 import { checkUnchanged, createItem, deleteItem, schemas, updateItem } from '../../store/schemas.ts';
 import { assertProjects } from '../tenancy/projects.ts';
 
@@ -179,8 +180,10 @@ async function storeToken(
 /** Deletes a few expired tokens. It runs whenever one is issued, so that the sweep needs no write access to tokens. */
 export async function deleteExpiredTokens(store: Store, tenant: string, now: Instant): Promise<void> {
   const { items } = await store.queryIndex({ list: indexes.tokens(tenant), limit: 10 });
+  const retentionTime = await readRetentionTime(store, tenant, now);
   for (const token of parseList(schemas.token, items)) {
-    if (token.value.expiresAt !== undefined && token.value.expiresAt <= now) await store.write([deleteItem(token)]);
+    if (token.value.expiresAt !== undefined && token.value.expiresAt <= retentionTime)
+      await store.write([deleteItem(token)]);
   }
 }
 
