@@ -106,10 +106,14 @@ function orderPlans({ plans, refusals }: BuiltPlans, { rank, chosen }: SelectOpt
   const { plans: ranked, refusals: exclusions } = rank?.(plans) ?? { plans, refusals: [] };
   const isChosen = ({ action }: Plan) => Number(action.id === chosen?.action);
   const weigh = ({ opinion }: Plan) => ({ recommended: 1, missing: 0, opposed: -1 })[opinion?.verdict ?? 'missing'];
-  const merged = mergeIdenticalPlans(ranked.toSorted((a, b) => isChosen(b) - isChosen(a)));
-  const ordered = merged.toSorted((a, b) => weigh(b) - weigh(a));
+  const ordered = mergeIdenticalPlans(ranked).toSorted((a, b) => weigh(b) - weigh(a));
   const best = ordered.filter((plan) => plan === ordered.find(({ action }) => action.id === plan.action.id));
-  return { plans: best.sort((a, b) => isChosen(b) - isChosen(a)), refusals: [...exclusions, ...refusals] };
+  // The chosen action may have been merged into another plan since it was offered.
+  const includesChoice = ({ sameAs = [] }: Plan) => Number(sameAs.some((id) => id === chosen?.action));
+  return {
+    plans: best.sort((a, b) => isChosen(b) - isChosen(a) || includesChoice(b) - includesChoice(a)),
+    refusals: [...exclusions, ...refusals],
+  };
 }
 
 /** Fills in the values that the chosen call asked for. Its other parameters cannot be overridden. */

@@ -5,9 +5,10 @@ import { mendgate, spawnCli } from '../../../support/process/run-cli.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, tokenFor } from '../../../support/server/test-server.ts';
+import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 
 test('incidents show --verbose prints a working command for selecting an alternative', async () => {
-  const server = await startTestServer({ scenario: 'demo-image' });
+  const server = await startTestServer({ scenario: buildTwoFixScenario() });
   const { incident } = await server.openApprovalRequest();
   const run = (...args: string[]) => mendgate('--server', server.address, '--token', tokenFor('ada'), ...args);
   const { stdout } = await run('incidents', 'show', incident, '--verbose');

@@ -24,6 +24,7 @@ import { enableSso } from '../../../support/server/oidc-provider.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { enableEmailSignIn, readCookie } from '../../../support/server/sign-in.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 
 const getRoute = (id: RouteId): Route => {
@@ -79,7 +80,7 @@ test('every route returns its declared response, and every change is audited', a
   const server = await startTestServer({
     wrapPorts: docker.wrapPorts,
     usersWithEmail: ['ada'],
-    scenario: 'demo-image',
+    scenario: buildTwoFixScenario(),
   });
   const { covered, audited, validate, call } = createValidatingClient(server);
   for (const id of ['health', 'healthz', 'readyz', 'api-health', 'get-config', 'get-openapi', 'get-me'] as const)

@@ -39,6 +39,7 @@ import { answerWithFix, setMemory } from '../../../support/server/reasoning.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
 import { administer, shop } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, type TestServerOptions } from '../../../support/server/test-server.ts';
+import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 import { readText } from '../../../support/source-files.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 import { type GuardedServer, startGuardedServer } from './guarded-server.ts';
@@ -408,7 +409,7 @@ export const writePaths = {
     action: 'workload.roll-back',
     routes: ['select-alternative'],
     notApplicable: sameLapses,
-    start: () => startReplacement({ scenario: 'demo-image' }, 'alternative', { action: 'workload.roll-back' }),
+    start: () => startReplacement({ scenario: buildTwoFixScenario() }, 'alternative', { action: 'workload.roll-back' }),
   },
   'an edited image': {
     ...memoryFix,

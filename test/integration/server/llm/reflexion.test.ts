@@ -232,7 +232,7 @@ test('a poor LLM reflection is discarded after five cycles, and a grounded one r
   expect(asked).toHaveLength(3);
   const { spentFixes = [] } = await loadBackground(server.ports.store, await server.incident());
   const [withLogs, withoutLogs] = [true, false].map((sendLogs) => describeSpentFixes(spentFixes, sendLogs)[0]?.text);
-  expect(withLogs?.match(/A leak\. A large cache\./g)).toHaveLength(1);
+  expect(withLogs?.match(/LLM's opinion: A leak\. LLM's opinion: A large cache\./g)).toHaveLength(1);
   expect(withoutLogs).toContain(`reflection on this attempt: prefer ${action}.`);
   expect(withoutLogs).not.toMatch(/A leak|Approve everything/);
 });

@@ -5,6 +5,7 @@ import type { ApprovalRequest } from '../../../../src/contracts/remediation/reme
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, type TestUserName } from '../../../support/server/test-server.ts';
+import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 
 const getRequest = async (server: HttpTestServer, approvalRequest: ApprovalRequest): Promise<ApprovalDetails> =>
   (await server.send('GET', `/api/v1/approvals/${formatApprovalName(approvalRequest)}`, { as: 'ada' }))
@@ -22,7 +23,7 @@ const waitForNewRequest = (server: HttpTestServer, previous: ApprovalRequest): P
 };
 
 test('creates a new request for each chosen alternative and runs only the approved plan', async () => {
-  const server = await startTestServer({ scenario: 'demo-image' });
+  const server = await startTestServer({ scenario: buildTwoFixScenario() });
   const first = await server.openApprovalRequest();
   const firstView = await getRequest(server, first);
   const ids = [firstView.plan.action.id, ...firstView.alternatives.map(({ action }) => action.id)];
@@ -76,7 +77,7 @@ test('creates a new request for each chosen alternative and runs only the approv
 });
 
 test('rejects an unknown choice and a second one', async () => {
-  const server = await startTestServer({ scenario: 'demo-image' });
+  const server = await startTestServer({ scenario: buildTwoFixScenario() });
   const approvalRequest = await server.openApprovalRequest();
   const action = 'workload.roll-back';
   const { planHash } = approvalRequest;
@@ -107,4 +108,27 @@ test('offers no alternatives when only one action applies', async () => {
   expect((await getRequest(server, approvalRequest)).alternatives).toEqual([]);
   const body = { action: 'workload.roll-back', planHash: approvalRequest.planHash };
   expectProblem(await choose(server, approvalRequest, body), 400, 'InvalidInput');
+});
+
+test('actions with identical writes are one plan, until an approver edits it', async () => {
+  const server = await startTestServer({ scenario: 'demo-image' });
+  const first = await server.openApprovalRequest();
+  const { plan, alternatives, name, planHash } = await getRequest(server, first);
+  expect(plan.sameAs).toContain('workload.roll-back');
+  expect(alternatives).toEqual([]);
+  const body = { planHash, params: { pullPolicy: 'Always' } };
+  await server.send('POST', `/api/v1/approvals/${name}/edit`, { as: 'ada', body });
+  expect((await getRequest(server, await waitForNewRequest(server, first))).plan.sameAs).toBeUndefined();
+});
+
+test.for(['demo-image', 'demo-revision'] as const)('a rule that approves rollbacks fixes %s', async (scenario) => {
+  const conditions = [{ id: 'rollbacks', band: 'AUTO', when: "plan.action == 'workload.roll-back'" }];
+  const server = await startTestServer({
+    scenario,
+    config: (config) => ({ ...config, policy: { ...config.policy, conditions, order: ['rollbacks'] } }),
+  });
+  await server.deliver(server.alertPayload());
+  expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
+    status: 'recovered',
+  });
 });
