@@ -99,7 +99,7 @@ test('every route returns its declared response, and every change is audited', a
     server.advance(1);
     return server.until('the alternative plan', () => findPendingApproval(server));
   };
-  const original = await select(await select(first, 'workload.roll-back'), 'workload.set-image');
+  const original = await select(first, 'workload.set-image');
   const edit = { planHash: original.planHash, params: { pullPolicy: 'Always' } };
   for (const id of ['check-edit', 'edit-plan'] as const)
     await call(id, { approvalRequest: formatApprovalName(original) }, { body: edit });

@@ -36,6 +36,7 @@ import {
 import { startApi } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
 import { answerWithFix, setMemory } from '../../../support/server/reasoning.ts';
+import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
 import { administer, shop } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, type TestServerOptions } from '../../../support/server/test-server.ts';
@@ -406,10 +407,13 @@ export const writePaths = {
   },
   'an alternative': {
     ...memoryFix,
-    action: 'workload.roll-back',
+    action: 'workload.set-image',
     routes: ['select-alternative'],
     notApplicable: sameLapses,
-    start: () => startReplacement({ scenario: buildTwoFixScenario() }, 'alternative', { action: 'workload.roll-back' }),
+    start: () =>
+      startReplacement({ scenario: reduceScenario(buildTwoFixScenario()) }, 'alternative', {
+        action: 'workload.set-image',
+      }),
   },
   'an edited image': {
     ...memoryFix,

@@ -27,10 +27,10 @@ test('creates a new request for each chosen alternative and runs only the approv
   const first = await server.openApprovalRequest();
   const firstView = await getRequest(server, first);
   const ids = [firstView.plan.action.id, ...firstView.alternatives.map(({ action }) => action.id)];
-  expect(ids).toEqual(['workload.set-image', 'workload.roll-back']);
+  expect(ids).toEqual(['workload.roll-back', 'workload.set-image']);
   expect(firstView.alternatives).toMatchObject([
     {
-      title: expect.stringContaining('Roll checkout back'),
+      title: expect.stringContaining('checkout:1.4.2'),
       solution: expect.any(String),
       confidence: firstView.plan.confidence,
     },
@@ -79,7 +79,7 @@ test('creates a new request for each chosen alternative and runs only the approv
 test('rejects an unknown choice and a second one', async () => {
   const server = await startTestServer({ scenario: buildTwoFixScenario() });
   const approvalRequest = await server.openApprovalRequest();
-  const action = 'workload.roll-back';
+  const action = 'workload.set-image';
   const { planHash } = approvalRequest;
   const { hint } = expectProblem(
     await choose(server, approvalRequest, { action: 'node.reboot', planHash }),

@@ -161,7 +161,10 @@ test.for<[string, Situation[], boolean]>([
 
 test('a manual alert without a severity needs the whole quorum, even if an owner selects a band', () => {
   const override: Situation = { facts: { bandOverride: { band: 'AUTO', by: 'ada', canSkipApproval: true } } };
-  const manual: Situation = { alert: { source: 'manual' }, workflow: { approvals: { low: 2 } } };
+  const manual: Situation = {
+    alert: { source: 'manual' },
+    workflow: { approvals: { low: 2, medium: 1, high: 1, critical: 1 } },
+  };
   for (const way of [{}, automaticRule, ...waivers]) {
     expect(decideOn(way, manual).requiredApprovals).toBe(2);
     expect(decideOn(way, manual, override).requiredApprovals).toBe(2);
