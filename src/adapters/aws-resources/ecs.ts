@@ -9,6 +9,7 @@ import {
   paginateListServices,
   type Service,
   type TaskDefinition,
+  type Volume,
 } from '@aws-sdk/client-ecs';
 import pMap from 'p-map';
 import type { AwsEvent, AwsLogSource, AwsWorkload } from '../../contracts/aws/evidence.ts';
@@ -141,11 +142,16 @@ const toSettings = (arn: string | undefined, definition: TaskDefinition) => ({
   size: { cpu: definition.cpu, memory: definition.memory },
   role: definition.taskRoleArn,
   executionRole: definition.executionRoleArn,
+  volumes: omitEmpty(definition.volumes?.filter(isPersistent).map(({ name = '' }) => name)),
   hostAccess: omitEmpty([
     ...(['networkMode', 'pidMode', 'ipcMode'] as const).filter((mode) => definition[mode] === 'host'),
     ...(definition.volumes ?? []).flatMap(({ host }) => host?.sourcePath ?? []),
   ]),
 });
+
+/** A volume without any configuration is scratch space that ends with its task. */
+const isPersistent = ({ name: _name, host, ...configurations }: Volume): boolean =>
+  host?.sourcePath !== undefined || Object.values(configurations).some(Boolean);
 
 const omitEmpty = (items: string[] | undefined) => (items?.length ? items : undefined);
 

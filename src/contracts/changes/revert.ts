@@ -3,7 +3,7 @@ import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 import { listCalls, patchActionId, sequenceActionId } from '../remediation/sequence.ts';
-import { FieldDiff } from './change.ts';
+import { FieldDiff, FieldPath } from './change.ts';
 import { Commit } from './commits.ts';
 
 /** The ids of the actions that undo a recorded change. */
@@ -49,6 +49,18 @@ export const intendedAnnotation = 'mendgate.io/intended';
 export const Intent = z.strictObject({ message: z.string(), advisesAgainstRevert: z.boolean() });
 export type Intent = z.infer<typeof Intent>;
 
+/** A field that the errors name, or that refers to something missing. For a file, `lines` are those at fault. */
+export const BlamedField = z.strictObject({ path: FieldPath, lines: z.string().optional() });
+export type BlamedField = z.infer<typeof BlamedField>;
+
+const maxBlamedLength = 500;
+
+/** Identifies a changed field without its values. */
+export const toBlamedField = ({ path, context, before = '', after = '' }: FieldDiff): BlamedField => ({
+  path,
+  ...(context && { lines: `${after}${before}`.slice(0, maxBlamedLength) }),
+});
+
 /** The change that a plan reverses. All of its text is untrusted. */
 export const ReversedChange = z.strictObject({
   by: z.string().optional(),
@@ -61,6 +73,9 @@ export const ReversedChange = z.strictObject({
   /** Its newest commits, with their authors and messages. They are shown to the approver, and decide nothing. */
   commits: z.array(Commit).min(1).optional(),
   intent: Intent.optional(),
+  blamedFields: z.array(BlamedField).optional(),
+  /** Set if the plan only restores values from before the change, although its action is not a revert. */
+  isRevert: z.literal(true).optional(),
   /** A clause for each part of the release that the plan leaves in place. */
   omitted: z.array(z.string()).optional(),
   /** The command that undoes the release at its source, so that the next deployment does not repeat it. */

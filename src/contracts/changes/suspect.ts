@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
-import { Intent, ReleasePart, ReversedChange } from './revert.ts';
+import { BlamedField, Intent, ReleasePart, ReversedChange } from './revert.ts';
 
 /**
  * What links a change to a failure, other than being recent and nearby.
@@ -26,6 +26,8 @@ export const Suspect = z.strictObject({
   confidence: z.number().min(0).max(1),
   /** Without one, it is only context. */
   reason: BlameReason.optional(),
+  /** Absent if the evidence points only to the release as a whole. */
+  blamedFields: z.array(BlamedField).optional(),
   at: Instant.optional(),
   by: z.string().optional(),
   /** The Helm, Argo CD or Flux revision, for display. */
@@ -72,3 +74,6 @@ export const listParts = ({ object, fields, manifest, others = [] }: Suspect): R
 /** Lists the suspects of a finding that are named as its cause. */
 export const listBlamed = ({ suspects = [] }: { suspects?: Suspect[] | undefined }): Suspect[] =>
   suspects.filter(({ confidence }) => confidence >= likelySuspect);
+
+/** What is `omitted` if only a part of a release is undone. */
+export const restOfRelease = 'the rest of the release stays, which makes a state that has never run';

@@ -8,7 +8,7 @@ export const planReasons = {
   undo: 'the plan undoes an earlier fix',
   revert: 'the plan reverts a change that may have been deliberate',
   statedReason: 'the plan reverses a change whose author stated a reason',
-  warning: 'the safety check has a warning',
+  warning: 'the plan is not routine',
 };
 
 /** What always needs approval because of earlier attempts. */

@@ -41,6 +41,11 @@ export const SafetyRuleId = z.enum([
   'rendered-effects',
   'unknown-effect',
   'weak-link',
+  'setting',
+  'partial-revert',
+  'replicas',
+  'interruption',
+  'heap',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 

@@ -1,6 +1,7 @@
 import { hasRawParams, restoresHistory } from '../../contracts/changes/revert.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
+import { isRestored } from '../../contracts/remediation/value-source.ts';
 import type { Action } from './action.ts';
 import { templateKinds } from './workloads/workload.ts';
 
@@ -13,8 +14,9 @@ const sensitiveField =
 /** Returns the risk of a plan. An action that can touch any field has the risk of what its steps change. */
 export function assessRisk({ id, risk }: Action, steps: readonly PlanStep[]): ActionCall['risk'] {
   if (restoresHistory(id)) return steps.some(isSensitive) ? 'high' : risk;
-  // New values for a ConfigMap, a route or a volume reach further than the pods of one workload.
-  const isWide = ({ ref }: PlanStep) => ![...templateKinds, 'Pod'].includes(ref.kind);
+  // New values for a route or a volume reach further than the pods of one workload.
+  const isWide = ({ ref, source }: PlanStep) =>
+    !isRestored(source) && ![...templateKinds, 'Pod', 'ConfigMap'].includes(ref.kind);
   return hasRawParams(id) && steps.some((step) => isSensitive(step) || isWide(step)) ? 'high' : risk;
 }
 
@@ -23,7 +25,8 @@ function isSensitive(step: PlanStep): boolean {
   if (step.type === 'aws.change')
     return step.effect === 'irreversible' || step.change.action === 'autoscaling.set-size';
   if (sensitiveKinds.includes(step.ref.kind)) return true;
+  if (step.ref.kind === 'ConfigMap') return false;
   // Anything else that is created again runs code or accepts requests.
-  if (step.type === 'kubernetes.create') return step.ref.kind !== 'ConfigMap';
+  if (step.type === 'kubernetes.create') return true;
   return step.type === 'kubernetes.patch' && sensitiveField.test(JSON.stringify(step.changes));
 }

@@ -9,6 +9,7 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import {
   type ActionCall,
   getOrigin,
+  llmAnalyzerId,
   type Plan,
   type Precondition,
   type SourcedCall,
@@ -45,6 +46,7 @@ import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
 import { addsConsumers, listMitigations } from './mitigation.ts';
 import { findOpinion } from './opinions.ts';
+import { recognizeRestore } from './restored-values.ts';
 import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
 /** The finding, selected action and cluster state that a plan is built from. */
@@ -113,12 +115,13 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
       draft,
     };
 
-  const checked = checkPlan(assemblePlan(options, action, draft, manager), options);
+  const assembled = assemblePlan(options, action, draft, manager);
+  const checked = checkPlan(assembled, options);
   if ('refused' in checked) {
     const { refused, is } = checked;
     return { refused, ...(is === 'manual' && { draft }), ...(is === 'unsafe' && { unsafe: draft.title }) };
   }
-  const drafted = checkDraftedSteps(checked.plan, guardrails);
+  const drafted = checkDraftedSteps(assembled, guardrails);
   if (!drafted.ok) return { refused: drafted.message };
 
   const warnings = [...(checked.plan.warnings ?? []), ...(isFromLlm ? warnOfUnlinked(analysis) : [])];
@@ -134,9 +137,11 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   };
 }
 
+const noAnalyzer = 'none';
+
 /** Stands in for the finding of an action that was requested without a diagnosis. */
 export const createEmptyAnalysis = (object: Target, cause: AnalysisResult['cause']): AnalysisResult => ({
-  analyzer: 'none',
+  analyzer: noAnalyzer,
   version: 1,
   object,
   cause,
@@ -173,21 +178,22 @@ export const llmNotice = 'An LLM chose this change: check the evidence and the d
 function assemblePlan(
   options: BuildPlanOptions,
   action: Action,
-  draft: ActionDraft,
+  drafted: ActionDraft,
   manager: ResourceManager | undefined,
 ): Plan {
-  const { analysis, action: call, affected = [], otherFaults = [] } = options;
+  const { analysis, cluster, affected = [], otherFaults = [] } = options;
+  const { call, draft, release } = recognizeRestore(options.action, drafted, { analysis, cluster });
   const { object, cause } = analysis;
   const suspect = findSuspect(analysis, call);
   const origin = getOrigin(analysis);
-  const sources = listSources(options);
+  const sources = listSources({ ...options, action: call });
   // One entered parameter can shape every field that an action writes. These two record the source of each field.
   const entered = [patchActionId, sequenceActionId].includes(action.id) ? [] : Object.values(sources);
   const steps = toSteps(draft, entered.find((source) => !isDerived(source)) ?? call.source);
   const rollback = describeRollback(steps);
-  const reverses = describeReversal(analysis, call, draft);
+  const reverses = describeReversal(analysis, call, draft, release);
   const remainingCause = findRemainingCause(analysis, call, draft);
-  const weakLink = findWeakLink(analysis, suspect);
+  const weakLink = findWeakLink(analysis, release ?? suspect);
   const sentences = [
     draft.solution,
     origin === 'llm' ? llmNotice : undefined,
@@ -236,11 +242,12 @@ function assemblePlan(
 }
 
 /** Finds what links a plan to the failure, unless a known cause or an error does. `undone` is the change that it undoes. */
-function findWeakLink({ cause, isIndirect }: AnalysisResult, undone: Suspect | undefined): Plan['weakLink'] {
-  if (isIndirect) return 'infrastructure';
+function findWeakLink(analysis: AnalysisResult, undone: Suspect | undefined): Plan['weakLink'] {
+  if (analysis.isIndirect) return 'infrastructure';
   if (undone === undefined || undone.reason === 'named' || undone.reason === 'dangling') return undefined;
   if (undone.reason === undefined || undone.reason === 'onset') return 'time';
-  return cause.id === suspectChange.id ? 'symptom' : undefined;
+  const hasKnownCause = ![suspectChange.id, llmAnalyzerId, noAnalyzer].includes(analysis.analyzer);
+  return hasKnownCause ? undefined : 'symptom';
 }
 
 /** A revert also depends on its change, whose redacted values only the evidence can compare. */

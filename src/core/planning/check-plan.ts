@@ -2,9 +2,11 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
+import { isDerived, isRestored } from '../../contracts/remediation/value-source.ts';
 import type { ActionRefusal } from '../actions/action.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
+import { listEffects } from '../actions/safety/effects/effects.ts';
 import type { SafetyRule } from '../actions/safety/rule.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -32,7 +34,7 @@ export interface CheckRefusal extends ActionRefusal {
 
 /**
  * Checks a plan's effects against the safety rules and the guardrails. Every plan passes this when it is made, and again
- * before it runs, whoever proposed it.
+ * before it runs, whoever proposed it. A new value that is known to lose data or open access makes its risk high.
  *
  * @param rules - By default, all safety rules.
  */
@@ -45,7 +47,9 @@ export function checkPlan(
   const [refusal] = refusals;
   if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
   // A sound change becomes a command for the user, which nobody confirms.
-  const ifSound = warnings.some(({ rule }) => rule === 'unknown-effect') ? 'restricted' : 'manual';
+  const ifSound = warnings.some(({ rule, needsConfirmation }) => rule === 'unknown-effect' && needsConfirmation)
+    ? 'restricted'
+    : 'manual';
   const check = checkGuardrails(plan, guardrails);
   if (!check.ok && check.field === 'namespace')
     return { refused: `namespace ${check.found} is protected: fix it manually`, is: ifSound };
@@ -61,8 +65,13 @@ export function checkPlan(
   const isLossy = ({ effect, ref }: PlanStep) =>
     effect === 'reversible' && lossy.some((resource) => toTargetKey(resource) === toTargetKey(ref));
   const { warnings: _warnings, toConfirm: _toConfirm, unchecked: _unchecked, ...rest } = plan;
+  const hasNewValue = listEffects(plan).some(({ field, source }) => field && !isDerived(source) && !isRestored(source));
+  // A rollback ends an outage, but it does not bring back data or undo a disclosure.
+  const isLasting = lossy.length > 0 || warnings.some(({ rule, isDanger }) => rule === 'access' && isDanger);
+  const raisesRisk = hasNewValue && isLasting && plan.action.risk !== 'critical';
   const checked: Plan = {
     ...rest,
+    ...(raisesRisk && { action: { ...plan.action, risk: 'high' } }),
     steps: plan.steps.map((step) => (isLossy(step) ? { ...step, effect: 'lossy' } : step)),
     ...(warnings.length > 0 && { warnings }),
     ...(toConfirm.length > 0 && { toConfirm }),
@@ -80,8 +89,11 @@ export function findNewObjection(
   approved: Pick<Plan, 'warnings'>,
 ): string | undefined {
   if ('refused' in result) return `the safety check now refuses the plan: ${result.refused}`;
-  const isSeen = ({ rule, needsConfirmation }: SafetyWarning) =>
-    approved.warnings?.some((other) => other.rule === rule && (other.needsConfirmation || !needsConfirmation));
+  const isSeen = ({ rule, needsConfirmation, isDanger }: SafetyWarning) =>
+    approved.warnings?.some(
+      (other) =>
+        other.rule === rule && (other.needsConfirmation || !needsConfirmation) && (other.isDanger || !isDanger),
+    );
   const warning = result.plan.warnings?.find((item) => !isSeen(item));
   return warning && `the safety check has a new warning, so the plan needs a new approval: ${warning.message}`;
 }

@@ -2,7 +2,13 @@
 
 import { join } from 'shlex';
 import type { ReleasePart } from '../../contracts/changes/revert.ts';
-import { changeCause, type Intent, type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
+import {
+  changeCause,
+  type Intent,
+  isRevertAction,
+  type ReversedChange,
+  restoresHistory,
+} from '../../contracts/changes/revert.ts';
 import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
@@ -26,7 +32,7 @@ import { listMitigations, raisesMemory } from './mitigation.ts';
 const maxQuoteLength = 300;
 
 /** Whether some write replaces a value that a release set, or creates what it deleted. */
-const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePart): boolean =>
+export const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePart): boolean =>
   writes.some((write) => {
     if (toObjectKey(write.object) !== toTargetKey(object)) return false;
     if (write.verb !== 'patch') return true;
@@ -39,8 +45,8 @@ export function describeReversal(
   analysis: AnalysisResult,
   call: SourcedCall,
   { writes, omitted = [] }: ActionDraft,
+  undone = findSuspect(analysis, call),
 ): ReversedChange | undefined {
-  const undone = findSuspect(analysis, call);
   const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
   const reason = describeReasons(objects, suspect) || suspect?.statedReason;
@@ -59,6 +65,8 @@ export function describeReversal(
     ...(reason && { reason }),
     ...(commits && { commits }),
     ...(intent && { intent }),
+    ...(suspect?.blamedFields && { blamedFields: suspect.blamedFields }),
+    ...(undone && !isRevertAction(call.id) && { isRevert: true }),
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),
     ...(command && suspect?.commit && { commit: suspect.commit }),

@@ -94,6 +94,8 @@ export const ecsService: AwsResourceType = {
     size: { detailOf: 'taskDefinition' },
     role: { detailOf: 'taskDefinition' },
     executionRole: { detailOf: 'taskDefinition' },
+    /** The names of the volumes that can outlast a task. */
+    volumes: { detailOf: 'taskDefinition' },
     /** The modes that are set to `host`, and the paths of the host that are mounted. */
     hostAccess: { detailOf: 'taskDefinition' },
     desiredCount: {

@@ -5,10 +5,11 @@ import { redactText } from '../../platform/common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';
 import { access } from './rules/access.ts';
+import { setting } from './rules/application-settings.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { dataRules } from './rules/data.ts';
 import { dependency } from './rules/dependencies.ts';
-import { direction } from './rules/direction.ts';
+import { direction, heap } from './rules/direction.ts';
 import { endpoints } from './rules/endpoints.ts';
 import { evictionRules } from './rules/evictions.ts';
 import { feasibilityRules } from './rules/feasibility.ts';
@@ -25,6 +26,7 @@ import { retention } from './rules/retention.ts';
 import { rollbackRules } from './rules/rollbacks.ts';
 import { saturation } from './rules/saturation.ts';
 import { source } from './rules/sources.ts';
+import { statefulRules } from './rules/stateful.ts';
 import { unknownEffect } from './rules/unknown-effects.ts';
 import { weakLink } from './rules/weak-link.ts';
 
@@ -37,6 +39,7 @@ export const safetyRules: readonly SafetyRule[] = [
   renderedEffects,
   ...overrideRules,
   direction,
+  heap,
   ...dataRules,
   ...evictionRules,
   ...rollbackRules,
@@ -53,6 +56,8 @@ export const safetyRules: readonly SafetyRule[] = [
   access,
   retention,
   pendingEdits,
+  ...statefulRules,
+  setting,
 ];
 
 /** Why a plan must not run, and what its approver must know. Refusals and `advice` are clauses, and the rest sentences. */
@@ -74,11 +79,11 @@ const confirmationLimits = { count: 12, length: 4000 };
 export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyResult {
   const effect = computeEffect(input);
   const objections = rules.flatMap(({ id: rule, check }) =>
-    // Live objects and logs are not redacted. The rule for unknown effects masks each value by itself.
+    // Live objects and logs are not redacted. The rules that quote values mask each one by itself.
     check(effect).map((item) => ({
       ...item,
       rule,
-      message: rule === unknownEffect.id ? item.message : redactText(item.message),
+      message: rule === unknownEffect.id || rule === setting.id ? item.message : redactText(item.message),
     })),
   );
   const {
@@ -88,8 +93,11 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
     warning = [],
     unchecked = [],
   } = Object.groupBy(objections, ({ level }) => level);
-  const losesData = ({ lossy }: Objection) => Number(lossy !== undefined);
-  const toConfirm = toWarnings([...advice, ...confirmation.toSorted((a, b) => losesData(b) - losesData(a))]);
+  const rank = ({ isDanger }: Objection) => Number(isDanger === true);
+  const toConfirm = toWarnings([...advice, ...confirmation].sort((a, b) => rank(b) - rank(a)));
+  const { settings = [], others = [] } = Object.groupBy(warning, ({ rule }) =>
+    rule === setting.id ? 'settings' : 'others',
+  );
   const refusals = refusal.map(({ rule, message }) => ({ rule, message }));
   const length = toConfirm.reduce((sum, { message }) => sum + message.length, 0);
   if (toConfirm.length > confirmationLimits.count || length > confirmationLimits.length)
@@ -101,7 +109,8 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
     refusals,
     warnings: [
       ...toConfirm.map((item) => ({ ...item, needsConfirmation: true as const })),
-      ...toWarnings(warning, maxWarningsPerRule),
+      ...toWarnings(others, maxWarningsPerRule),
+      ...toWarnings(settings, maxListedSettings),
     ],
     ...(advice[0] && { advice: advice[0].message }),
     unchecked: toWarnings(unchecked, maxWarningsPerRule).map(({ message }) => message),
@@ -111,6 +120,8 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
 
 /** A drain can have the same warning for each of many pods. What must be confirmed is never shortened. */
 const maxWarningsPerRule = 3;
+/** Keeps a plan within the size limit of a stored item. The diff has the rest. */
+const maxListedSettings = 30;
 
 /** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
 const openingWord =
@@ -118,11 +129,11 @@ const openingWord =
 
 function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {
   return [...Map.groupBy(objections, ({ rule }) => rule)].flatMap(([rule, own]) => {
-    const messages = [...new Set(own.map(({ message }) => message))];
+    const messages = [...new Map(own.map((item) => [item.message, item])).values()];
     const omitted = messages.length - limit;
-    return messages.slice(0, limit).map((message, index) => {
+    return messages.slice(0, limit).map(({ message, isDanger }, index) => {
       const more = omitted > 0 && index === limit - 1 ? ` (and ${omitted} more like this)` : '';
-      return { rule, message: `${message.replace(openingWord, capitalize)}${more}.` };
+      return { rule, message: `${message.replace(openingWord, capitalize)}${more}.`, ...(isDanger && { isDanger }) };
     });
   });
 }

@@ -115,7 +115,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
       .map(({ ref, manifest }) => [toTargetKey(ref), manifest as KubeObject] as const),
   ]);
   const revert = plan.action && listCalls(plan.action).find(({ id }) => isRevertAction(id));
-  const isRevert = revert !== undefined;
+  const isRevert = revert !== undefined || plan.reverses?.isRevert === true;
   const effects = listEffects(plan);
   const getAfter: ClusterState['get'] = (ref) => {
     const object = written.get(toTargetKey(ref));
@@ -130,7 +130,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     workloads: objects.flatMap((change) => toWorkloadChange(cluster, getAfter, change)),
     created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
     isRevert,
-    revertedChangeAt: revert && parseInstant(revert.params.at),
+    revertedChangeAt: isRevert ? parseInstant(revert?.params.at ?? plan.reverses?.at) : undefined,
     isFromOwnHistory: isRevert && effects.every(({ field, source }) => field === undefined || isRestored(source)),
     removed: findActivePods(cluster, listRemovedPods(plan)),
     getAfter,

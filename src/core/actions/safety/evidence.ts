@@ -19,8 +19,15 @@ const podKinds: Kind[] = [
 ];
 const workloadKinds: Kind[] = [...podKinds, 'HorizontalPodAutoscaler', 'LimitRange', 'ResourceQuota', 'Job'];
 
-/** What shows the dependencies of a workload and their pods. */
-export const dependencyKinds: Kind[] = ['Deployment', 'ReplicaSet', 'StatefulSet', 'ControllerRevision', 'ConfigMap'];
+/** What shows the dependencies of a workload and their pods, and whether its replicas share a volume. */
+export const dependencyKinds: Kind[] = [
+  'Deployment',
+  'ReplicaSet',
+  'StatefulSet',
+  'ControllerRevision',
+  'ConfigMap',
+  'PersistentVolumeClaim',
+];
 
 /** Whether the parameters of a call, or the changes of a step, can set a replica count. */
 export const mentionsReplicas = (values: unknown): boolean => /replicas"/i.test(JSON.stringify(values));

@@ -8,12 +8,14 @@ export interface Objection {
    * - `refusal`: the plan cannot work, or no approver should be asked.
    * - `advice`: the evidence is against it. Rules do not recommend it, and whoever wants it confirms this.
    * - `confirmation`: the approver confirms this separately.
-   * - `warning`: the approver is told.
-   * - `unchecked`: the rule could not see what it needs.
+   * - `warning`: the approver is told, and the plan is not routine.
+   * - `unchecked`: a limit of the check, which even a routine plan can have.
    */
   level: 'refusal' | 'advice' | 'confirmation' | 'warning' | 'unchecked';
-  /** A sentence without its final period. Only the rule for unknown effects quotes the value of a variable. */
+  /** A sentence without its final period. Only the rules for unknown effects and settings quote the value of a variable. */
   message: string;
+  /** Set if the harm is known. The message then says what can be lost. */
+  isDanger?: true;
   /** The resource whose steps can lose data, and so must not be called reversible. */
   lossy?: Resource | undefined;
 }
@@ -26,13 +28,21 @@ export interface SafetyRule {
 
 const atLevel =
   (level: Objection['level']) =>
-  (message: string, lossy?: Resource): Objection[] => [{ level, message, lossy }];
+  (message: string): Objection[] => [{ level, message }];
+
+const asDanger =
+  (level: Objection['level']) =>
+  (message: string, lossy?: Resource): Objection[] => [{ level, message, isDanger: true, lossy }];
 
 /** Objects to a plan that cannot work. */
 export const refuse = atLevel('refusal');
 /** Objects to a plan that is harmful unless its approver knows better. */
-export const adviseAgainst = atLevel('advice');
-/** Names an effect that an approver must confirm separately. */
+export const adviseAgainst = asDanger('advice');
+/** Objects to a plan that is probably useless or unwanted, although no harm is known. */
+export const doubt = atLevel('advice');
+/** Names a known harm, which an approver must confirm separately. */
+export const confirmDanger = asDanger('confirmation');
+/** Names an effect that Mendgate cannot judge, and that an approver must confirm separately. */
 export const confirm = atLevel('confirmation');
 /** Names a risk that an approver must know. */
 export const warn = atLevel('warning');

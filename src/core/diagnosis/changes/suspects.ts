@@ -3,8 +3,8 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { formatFieldName, formatFieldPath } from '../../../contracts/changes/change.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
-import { changeCause } from '../../../contracts/changes/revert.ts';
-import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { changeCause, toBlamedField } from '../../../contracts/changes/revert.ts';
+import { likelySuspect, restOfRelease, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
@@ -60,6 +60,7 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
     ...(stopReason !== undefined && { stopReason }),
     confidence,
     ...(reason && { reason }),
+    ...((reason === 'named' || reason === 'dangling') && { blamedFields: ranked.fields.map(toBlamedField) }),
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
     ...(revision !== undefined && { revision }),
     ...(commit !== undefined && { commit }),
@@ -90,7 +91,7 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
   };
   const fields = addCoupledFields(ranked.fields, main.fields ?? []);
   const isNarrower = fields.length > 0 && (others.length > 0 || fields.length < (main.fields?.length ?? 0));
-  const omitted = ['the rest of the release stays, which makes a state that has never run'];
+  const omitted = [restOfRelease];
   const partial: Suspect = {
     object: target,
     fields,

@@ -20,11 +20,11 @@ import { findSuspect } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { draftResult } from '../../diagnosis/causes/derive.ts';
 import { recordEdits } from '../../diagnosis/llm-precondition.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
-import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import { buildPlan, toSteps } from '../../planning/build-plan.ts';
 import { addIntent } from '../../planning/intent/intent.ts';
+import { recognizeRestore } from '../../planning/restored-values.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
@@ -32,6 +32,7 @@ import { listCandidates } from './candidates.ts';
 import { getParamsSchema, listOfferedActions, ProposedPatch, toParamsJsonSchema } from './catalog.ts';
 import { resolveEarlierState } from './earlier-states.ts';
 import { toPlanInput } from './inputs.ts';
+import { listReversibleChanges } from './reversible-changes.ts';
 import { selectRunbookParams } from './runbooks.ts';
 import { checkTarget, getSurroundings, isLinked, resolveObject } from './targets.ts';
 
@@ -181,21 +182,23 @@ function checkCall(
   steps: readonly Step[],
   { subject, analysis }: Context,
 ): AcceptedFix | ActionRefusal {
-  const { guardrails, diagnosis, records = [] } = subject;
+  const { guardrails, diagnosis } = subject;
   const context = { target: call.target, cluster: getSurroundings(subject).cluster, guardrails };
   const action = findAction(call.id);
   // A plan that waits for a value has no writes yet, so they are drafted and checked here too.
   const draft = action ? draftAction(action, call, context) : { refused: `there is no action ${call.id}` };
   if ('refused' in draft) return draft;
-  const pending = { steps: toSteps(draft, call.source), target: call.target, pattern: analysis.cause.id };
+  const named = steps.flatMap(({ suspect }) => (suspect ? addIntent(context.cluster, suspect) : []));
+  const suspects = [...named, ...listReversibleChanges(draft, subject)];
+  const restore = recognizeRestore(call, draft, { ...context, analysis: { ...analysis, suspects } });
+  const pending = {
+    steps: toSteps(restore.draft, restore.call.source),
+    target: call.target,
+    pattern: analysis.cause.id,
+  };
   const [refusal] = checkSafety({ ...context, plan: pending }, [unknownEffect]).refusals;
   if (refusal !== undefined) return { refused: refusal.message };
 
-  const written = draft.writes.map(({ object }) => toTarget(object));
-  const isWritten = ({ object }: Suspect) => written.some((item) => toTargetKey(item) === toTargetKey(object));
-  const known = records.flatMap((record) => record.analysis.suspects ?? []).filter(isWritten);
-  const named = steps.flatMap(({ suspect }) => (suspect ? addIntent(context.cluster, suspect) : []));
-  const suspects = [...named, ...known.slice(-2)];
   // The parameters of a step can name the pods of another workload than its target.
   const pods = parsePods(draft.writes.map(({ object }) => object).filter(({ kind }) => kind === 'Pod')).valid;
   const changed = [...steps.map(({ target }) => target), ...pods.map(getPodOwner)];

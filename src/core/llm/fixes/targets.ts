@@ -1,4 +1,5 @@
 // Which objects a model's fix may change, and which must recover.
+
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import {
@@ -18,6 +19,7 @@ import { isFromLastApplied } from '../../diagnosis/collect/last-applied.ts';
 import { listRelatedWorkloads } from '../../diagnosis/collect/related-workloads.ts';
 import { findAwsView, isKnownOnlyFromLog } from '../../evidence/aws/view.ts';
 import { listSelectedWorkloads, listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
@@ -108,6 +110,17 @@ export function isLinked(target: Target, subject: InvestigationSubject): boolean
   const { cluster, alerting } = getSurroundings(subject);
   const { workloads, others, path } = findFocus(cluster, subject);
   const objects = [...workloads.map(({ object }) => object), ...others];
+  // The template of a StatefulSet does not have the names of its PVCs.
+  const claims = workloads
+    .flatMap(({ view }) => view?.pods ?? [])
+    .flatMap((pod) =>
+      listPvcReferences(pod).map(({ claim }) => ({
+        kind: 'PersistentVolumeClaim',
+        namespace: pod.metadata.namespace,
+        name: claim,
+      })),
+    );
+  if (claims.some((claim) => toTargetKey(claim) === toTargetKey(target))) return true;
   const known = [...alerting, ...path.map((hop) => hop.target), ...objects.map(toTarget)];
   const keys = new Set([...known.map(toTargetKey), ...listRelatedWorkloads(cluster, objects).map(toObjectKey)]);
   const users = listUsers(cluster, target);

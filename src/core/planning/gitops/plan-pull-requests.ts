@@ -232,6 +232,7 @@ async function addEffects(
     return { problem };
   }
   plan.steps = checked.plan.steps;
+  plan.action = checked.plan.action;
   for (const warning of checked.plan.warnings ?? []) addWarning(plan, warning);
   return found;
 }

@@ -313,7 +313,7 @@ test('the approval covers the effects, and the plan and the pull request show th
   expect(details.plan.toConfirm).toEqual([
     expect.stringContaining('also changes spec.replicas of Deployment cache: 2 -> 3'),
   ]);
-  expect(details.plan.steps[0]?.effect).toBe('lossy');
+  expect(details.plan.steps[0]?.effect).toBe('reversible');
   const other = JSON.parse(
     JSON.stringify(details.plan).replaceAll('"object":"Deployment cache"', '"object":"Deployment db"'),
   );

@@ -147,10 +147,10 @@ async function start({
     getLastPrompt: () => JSON.stringify(model.requests.at(-1)?.body),
     finish: () => server.until('the incident to end', () => findEndedIncident(server)),
     /** Decides on the next approval request, and returns its details. */
-    async decideNext(verdict: 'approved' | 'rejected', reason?: string) {
+    async decideNext(verdict: 'approved' | 'rejected', reason?: string, fields: { confirm?: true } = {}) {
       const request = await waitForRequest();
       const approvers = (['ada', 'bob'] as const).slice(0, verdict === 'approved' ? request.requiredApprovals : 1);
-      const body = { verdict, planHash: request.planHash, reason };
+      const body = { verdict, planHash: request.planHash, reason, ...fields };
       for (const as of approvers) expect((await post(`approvals/${request.name}/decision`, body, as)).status).toBe(200);
       server.advance(1);
       return request;
@@ -374,7 +374,7 @@ describe('a plan of two steps', () => {
       await read('ConfigMap', /"POOL_SIZE":"(\w+)"/),
       await read('Deployment', /"memory":"(\w+)"/),
     ];
-    expect(await server.decideNext('approved')).toMatchObject({
+    expect(await server.decideNext('approved', undefined, { confirm: true })).toMatchObject({
       plan: { steps: [{ ref: { kind: 'ConfigMap' } }, { ref: { kind: 'Deployment' } }] },
       dryRun: { ok: true },
     });

@@ -69,6 +69,17 @@ test('a submitted restart has no notice, also after its sibling has been decided
   expect(describePlan(restart).notices).toEqual([]);
 });
 
+test("a submitted rollback of the blamed release takes one click, as Mendgate's own does", async () => {
+  const server = await startTestServer({ scenario: 'demo-revision' });
+  await server.openApprovalRequest();
+  const { action, target, pattern } = (await listPending(server)).items[0]?.plan ?? expect.unreachable();
+  await submit(server, { proposals: [{ ...propose(action.id, target.name, action.params), cause: pattern }] });
+  const { plan } = await server.until('the submitted plan', async () =>
+    (await listPending(server)).items.find((item) => item.plan.origin === 'external'),
+  );
+  expect([plan.warnings, plan.reverses?.isRevert]).toEqual([undefined, true]);
+});
+
 test('refuses the whole submission for one bad proposal, and says which and why', async () => {
   const server = await startTestServer();
   const before = server.rowCounts();

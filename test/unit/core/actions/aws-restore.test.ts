@@ -239,7 +239,7 @@ test('a migration does not block the return to a task definition with the same i
     taskDefinition: `web:${revision}`,
     containers: [{ name: 'app', image: 'web', ...env({ HOST }) }],
   });
-  expect(toPlan(undo(migrated, withHost(1, 'db'), withHost(2, 'bd'))).warnings).toBeUndefined();
+  expect(toPlan(undo(migrated, withHost(1, 'db'), withHost(2, 'bd'))).warnings).toMatchObject([{ rule: 'setting' }]);
 });
 
 test('an action that is not enabled gives a command without the other variables', () => {

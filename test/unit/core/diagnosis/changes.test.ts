@@ -1172,6 +1172,6 @@ describe('a change that may have been intended', () => {
   ])('is undone with one click if the changed workload %s', (_, situation) => {
     const { plan = expect.unreachable() } = release(situation);
     expect(describePlan({ plan }).notices.filter(({ level }) => level !== 'info')).toEqual([]);
-    expect(plan.warnings).toBeUndefined();
+    expect(plan.warnings).toEqual([{ rule: 'setting', message: expect.stringContaining('"b" to "a"') }]);
   });
 });

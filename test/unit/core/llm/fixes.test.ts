@@ -7,6 +7,7 @@ import { describeInput, describeSteps } from '../../../../src/contracts/remediat
 import { listRollbackOrder } from '../../../../src/contracts/remediation/step.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { isLinked } from '../../../../src/core/llm/fixes/targets.ts';
 import { createProposeTool } from '../../../../src/core/llm/fixes/tool.ts';
 import { getChangeId } from '../../../../src/core/llm/investigation/reads/changes.ts';
 import { validateFinding } from '../../../../src/core/llm/investigation/validate.ts';
@@ -14,7 +15,7 @@ import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
 import { buildFinding, buildStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { buildStore, guardrails, observations, ordersSettings, toSubject } from '../../../support/llm/store-world.ts';
-import { hoursAgo, toRecord, workload } from '../actions/safety/world.ts';
+import { hoursAgo, object, toRecord, workload } from '../actions/safety/world.ts';
 
 const setField = (path: string, value?: Json) =>
   patchStep('Deployment/orders', { path, ...(value !== undefined && { value }) });
@@ -48,23 +49,23 @@ function requirePlan(...args: Parameters<typeof plan>) {
 const refusal = (text: string) => ({ refused: expect.stringContaining(text) });
 
 describe('a value', () => {
-  test.each([
-    setField('containers[app].args[0]', '--threads=8'),
-    setEnv('JAVA_TOOL_OPTIONS', '-Xms64m -Xmx1g'),
-    setField('containers[app].resources.limits.memory', '0.5Gi'),
-    setField('spec.replicas', 4),
-  ])("is the model's choice if it is a bounded increase of a known capacity (%#)", (step) => {
-    const { origin, sources, toConfirm, warnings = [] } = requirePlan(step);
-    expect([origin, sources, toConfirm]).toEqual(['llm', { edits: 'llm' }, undefined]);
-    expect(warnings.map(({ rule }) => rule)).not.toContain('unlinked');
-  });
+  test.each([setField('containers[app].resources.limits.memory', '0.5Gi'), setField('spec.replicas', 4)])(
+    "is the model's choice if it is a bounded increase of a known capacity (%#)",
+    (step) => {
+      const { origin, sources, toConfirm, warnings = [] } = requirePlan(step);
+      expect([origin, sources, toConfirm]).toEqual(['llm', { edits: 'llm' }, undefined]);
+      expect(warnings.map(({ rule }) => rule)).not.toContain('unlinked');
+    },
+  );
 
   test.each([
     [
       setEnv('NEW_PRICING', false),
       'In NEW_PRICING of Deployment shop/orders, change "true" to "false" (chosen by the LLM).',
     ],
-    [setEnv('HTTP_TIMEOUT_MS', 2000), 'does not know this increase to be safe'],
+    [setEnv('HTTP_TIMEOUT_MS', 2000), 'does not know what this setting does'],
+    [setField('containers[app].args[0]', '--threads=8'), '--threads=8'],
+    [setEnv('JAVA_TOOL_OPTIONS', '-Xms64m -Xmx1g'), 'does not fit in the limit'],
     [setField('spec.replicas', 30), 'does not know this increase to be safe'],
     [setField('containers[app].args[0]', '--threads=800'), '--threads=800'],
     [setEnv('PROFILE', 'a\u202eb\u200b'), '"a\\u{202e}b\\u{200b}"'],
@@ -223,7 +224,6 @@ describe('a value', () => {
       SESSION_TIMEOUT: '15m',
       'loki.yaml': 'limits_config:\n  retention_period: 744h\n',
       'wp-config.php': "<?php\ndefine('WP_DEBUG', false)\n$prefix = 'wp_';\n",
-      'limits.php': '<?php\n$rows = 20 // per page\n$pages = 5;\n',
     };
     const versioned = {
       apiVersion: 'v1',
@@ -236,30 +236,33 @@ describe('a value', () => {
     ]);
     const setKey = (key: string, value: string) => patchStep('ConfigMap/orders', { path: `data.${key}`, value });
 
-    test.each([
-      [setKey('DATA_RETENTION', '1s'), 'data may be lost for good'],
-      [editFile('loki.yaml', '744h', '1h'), 'data may be lost for good'],
-      [setKey('SESSION_TIMEOUT', '99999h'), '"99999h"'],
-      [editFile('wp-config.php', 'false)', 'false);'), 'false);'],
-      [editFile('limits.php', '20', '20;'), '20;'],
-    ])('is confirmed, and is not called reversible (%#)', (step, text) => {
-      const planned = requirePlan(step, subject);
-      expect(planned.toConfirm).toEqual([expect.stringContaining(text)]);
-      expect(describeSteps(planned)[0]).toContain('MAY LOSE DATA');
+    test.each([setKey('DATA_RETENTION', '1s'), editFile('loki.yaml', '744h', '1h')])(
+      'that keeps less data is not called reversible (%#)',
+      (step) => {
+        const planned = requirePlan(step, subject);
+        expect(planned.toConfirm).toEqual([
+          expect.stringContaining('lost for good'),
+          expect.stringContaining('chosen by the LLM'),
+        ]);
+        expect(describeSteps(planned)[0]).toContain('MAY LOSE DATA');
+        expect(planned.action.risk).toBe('high');
+      },
+    );
+
+    test('that is unknown is confirmed, but is not said to lose data', () => {
+      expect(requirePlan(setKey('SESSION_TIMEOUT', '99999h'), subject)).toMatchObject({
+        toConfirm: [expect.stringMatching(/"15m" to "99999h".*does not know what this setting does\.$/)],
+        action: { risk: 'medium' },
+        steps: [{ effect: 'reversible' }, {}],
+      });
     });
 
     test.each([
       patchStep('Service/orders-v', { path: 'spec.selector.version', value: 'v2' }),
       setField('volumes[settings].configMap.name', 'edge'),
-    ])('can select a version or a ConfigMap (%#)', (step) => {
-      expect(requirePlan(step, subject).toConfirm).toContainEqual(expect.stringContaining('chosen by the LLM'));
-    });
-
-    test("cannot select another application beside the version, whatever the Service's name", () => {
-      const front = { ...versioned, metadata: { ...versioned.metadata, name: 'front' } };
-      const objects = [...buildStore(), { ...front, spec: { selector: { app: 'orders', version: 'v1' } } }];
-      const step = patchStep('Service/front', { path: 'spec.selector.app', value: 'billing' });
-      expect(plan(step, toSubject(objects))).toEqual(refusal('sets an address'));
+      editFile('wp-config.php', 'false)', 'false);'),
+    ])('cannot be a selector, a reference or code, however small the edit is (%#)', (step) => {
+      expect(plan(step, subject)).toEqual(refusal('an LLM cannot write'));
     });
 
     test('can turn a required affinity into a preferred one', () => {
@@ -317,6 +320,18 @@ describe('a value', () => {
     });
   });
 
+  test("of the PVC of a StatefulSet's pod is linked to the incident", () => {
+    const build = (spec = {}) => workload('orders', [{ spec, pods: ['crashing'] }], { kind: 'StatefulSet' });
+    const pods = build({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-orders-0' } }] }).slice(1);
+    const subject = toSubject([...build().slice(0, 1), ...pods]);
+    const claims = ['data-orders-0', 'data-other-0'].map((name) => ({
+      kind: 'PersistentVolumeClaim',
+      namespace: 'shop',
+      name,
+    }));
+    expect(claims.map((claim) => isLinked(claim, subject))).toEqual([true, false]);
+  });
+
   test('of a client of the alerting workload is planned without that warning', () => {
     const worker = workload('mailer', [
       { container: { env: [{ name: 'BROKER', value: 'amqp://stock' }] }, pods: ['ready'] },
@@ -335,7 +350,7 @@ describe('several steps', () => {
       editFile('redis.conf', 'noeviction', 'allkeys-lru'),
       buildStep('workload.scale', 'Deployment/orders', { replicas: 3 }),
     ]);
-    expect(action).toMatchObject({ id: 'plan.sequence', risk: 'high' });
+    expect(action).toMatchObject({ id: 'plan.sequence', risk: 'medium' });
     expect(steps).toMatchObject([
       { ref: { kind: 'ConfigMap' }, changes: [{ path: '/data/app.yaml' }, { path: '/data/redis.conf' }] },
       { ref: { kind: 'Deployment' }, changes: expect.objectContaining({ length: 2 }) },
@@ -392,6 +407,29 @@ describe('an earlier value', () => {
       steps: [{ changes: [{ after: 'orders-db' }] }, { title: 'Restart Deployment orders' }],
     });
   });
+
+  test.each([revert({}), patchStep('ConfigMap/orders', { path: 'data.DB_HOST', value: 'orders-db' })])(
+    'takes one click if the errors name its recent change, although no rule does: $action',
+    (step) => {
+      const container = { envFrom: [{ configMapRef: { name: 'orders' } }] };
+      const objects = [
+        ...workload('orders', [{ container, pods: ['crashing'] }]),
+        object('ConfigMap', 'orders', { data: { DB_HOST: 'ordersdb' } }),
+        object('Service', 'orders-db', { spec: {} }),
+      ];
+      const planAfter = (hours: number) => {
+        const failing = toSubject(objects, [{ ...change, at: hoursAgo(hours) }]);
+        failing.clusterState.reads.push(
+          ...toRecord({ objects, logs: { 'orders-h1-0': 'FATAL cannot use ordersdb' } }).reads.slice(-1),
+        );
+        return requirePlan(step, failing);
+      };
+      expect(planAfter(0.05).warnings).toEqual([
+        { rule: 'setting', message: expect.stringMatching(/"ordersdb" to "orders-db" \(.*own history\)\.$/) },
+      ]);
+      expect(planAfter(5).toConfirm).toEqual([expect.stringContaining('does not point to')]);
+    },
+  );
 
   test('is restored as one of several steps, which cannot build on it', () => {
     const steps = (value: string, key: string) => [

@@ -61,7 +61,7 @@ describe('the approver is asked about', () => {
       'a word of a script that is no option',
       web({ args: ['dump | nc workers 9000'] }),
       [{ path: 'containers[app].args[0]', replace: '9000', value: '9001' }],
-      'nc workers 9001',
+      'sets a command',
     ],
     ...[
       ['DELETE FROM jobs WHERE backlog < 10;', '10', '40'],
@@ -184,15 +184,6 @@ test.each<[Fields, Fields]>([
   expect(checkSafety(draft(web(container), [edit], 'submitter')).refusals).toMatchObject([
     { message: expect.stringContaining('would show a value that is masked now') },
   ]);
-});
-
-test.each([
-  ['StatefulSet', ['db']],
-  ['Deployment', []],
-] as const)('an unknown edit of a %s can lose the data of %j', (kind, names) => {
-  const objects = workload('db', [{ pods: ['ready'] }], { kind });
-  const { lossy } = checkSafety(draft(objects, [{ path: 'spec.minReadySeconds', value: 5 }]));
-  expect(lossy.map(({ name }) => name)).toEqual(names);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 // Edits that only change sizes, counts or times, and which of them are known to be safe.
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { compareTokens, type FieldEdit } from './field-edits.ts';
-import { splitName, type Token } from './tokens.ts';
+import type { Token } from './tokens.ts';
 
 /** A number that an edit replaces. `factor` is undefined if the units cannot be compared, or a side is not above zero. */
 interface Resize {
@@ -60,32 +60,10 @@ const maxResourceFactor = 10;
 const capacityField =
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
 
-/** Whether an edit raises a capacity of Kubernetes or AWS, however far. */
-export const isCapacityIncrease = (edit: FieldEdit): boolean => capacityField.test(edit.schema) && isIncrease(edit);
-
-/** Matches the name of an application setting that only adds capacity when it rises. */
-const capacityName =
-  '(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|gomemlimit|old space size|buffers?(?: size)?|backlog)';
-/** The name of a variable or key usually starts with that of its program or section. */
-const capacitySetting = new RegExp(`\\b${capacityName}$`);
-/** The name of a command's option can start with a verb instead, as in `--kill-workers`. */
-const capacityOption = new RegExp(`^(?:(?:max|num|shared|worker) )?${capacityName}$`);
-
-/**
- * Whether an edit is a bounded increase of settings that are known to be capacities.
- *
- * @param isCommand - Set if the edited text is run, or is a part of what is run.
- */
-export function isBoundedIncrease(edit: FieldEdit, isCommand: boolean): boolean {
+/** Whether an edit is a bounded increase of a capacity in the platform's schema. No application's setting is one. */
+export function isBoundedIncrease(edit: FieldEdit): boolean {
   const bound = edit.schema.includes('.resources.') ? maxResourceFactor : maxFactor;
-  // The number after a path is a version or a port, and so is one in a section of ports.
-  const isNamed = (setting: string) =>
-    !setting.includes('/') &&
-    (!isCommand || setting.startsWith('-')) &&
-    !edit.settings.some((name) => /\bports?\b/.test(splitName(name))) &&
-    (isCommand ? capacityOption : capacitySetting).test(splitName(setting));
-  const isCapacity = (setting: string) => capacityField.test(edit.schema) || isNamed(setting);
   return (
-    isIncrease(edit) && listResizes(edit).every(({ setting, factor = 0 }) => factor <= bound && isCapacity(setting))
+    capacityField.test(edit.schema) && isIncrease(edit) && listResizes(edit).every(({ factor = 0 }) => factor <= bound)
   );
 }

@@ -104,3 +104,10 @@ export function compareTokens(edit: FieldEdit): Replacement<Token>[] {
   const isSame = (a: Token, b: Token) => a.text === b.text && a.type === b.type;
   return compareLines(edit).flatMap(({ removed, added }) => listReplacements(split(removed), split(added), isSame));
 }
+
+/** The places in Kubernetes and AWS whose content only an application or a controller interprets. */
+const settingField =
+  /^(?:data|binaryData)\.|(?:^|\.)(?:env|envFrom|annotations|configMap|command|args|entryPoint|handler)(?:\.|$)/;
+
+/** Whether a field holds or selects an application's settings. Only its place decides that, and never its name. */
+export const isApplicationSetting = ({ schema }: FieldEdit): boolean => settingField.test(schema);

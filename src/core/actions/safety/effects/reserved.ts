@@ -4,15 +4,13 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
-import { isDerived } from '../../../../contracts/remediation/value-source.ts';
 import { listFields } from '../../../evidence/changes/fields.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
-import { asRecord } from '../../../evidence/state/parse.ts';
 import { listReferences } from '../../consumers.ts';
 import { listKnown } from '../../edit.ts';
 import type { PlanEffect } from '../effect.ts';
 import { listResizes } from './amounts.ts';
-import { compareLines, compareTokens, type FieldEdit } from './field-edits.ts';
+import { compareTokens, type FieldEdit } from './field-edits.ts';
 import { isAddressSetting, splitName, type Token } from './tokens.ts';
 
 /** The kinds of value that a model never writes. */
@@ -21,10 +19,6 @@ export type ReservedKind = 'image' | 'command' | 'address' | 'identity' | 'secur
 /** What the meaning of an edit depends on, besides its field. */
 export interface Surroundings {
   resource: Resource;
-  /** The selector of a Service after the plan. */
-  selector: Readonly<Record<string, unknown>>;
-  /** Whether the plan also writes a ConfigMap, whose text a reference could turn into anything. */
-  writesConfigMap: boolean;
   /** The names of the Services in the object's namespace. */
   services: ReadonlySet<string>;
   /** The variables and ConfigMap keys that a command or script expands. */
@@ -74,59 +68,29 @@ export function findReservedKind(edit: FieldEdit, surroundings: Surroundings): R
   return findKindOfField(edit, surroundings) ?? findAddress(edit, { added, removed }, surroundings);
 }
 
-/** Whether an edit of a reserved value still writes no new one. A model may make such an edit, with a confirmation. */
-export function keepsReservedValue(edit: FieldEdit, kind: ReservedKind, surroundings: Surroundings): boolean {
-  const isInText = edit.settings.length > 0 || kind === 'command';
-  // A switch names no image, command, address or identity, whatever its setting is called.
-  if (kind !== 'security setting' && edit.settings.length > 0 && /^(?:true|false)$/i.test(edit.after ?? ''))
-    return true;
-  switch (kind) {
-    case 'image':
-      return false;
-    case 'address':
-      return edit.after === undefined || staysInApplication(edit, surroundings);
-    case 'identity':
-      return edit.after === undefined || (configMapReference.test(edit.schema) && !surroundings.writesConfigMap);
-    case 'command':
-      return (isInText && isResize(edit)) || onlyEndsLines(edit);
-    case 'security setting':
-      return isInText && isResize(edit);
-  }
+/**
+ * Whether an edit in a reserved place writes nothing that could name an image, command, address or identity: it only
+ * removes a name, or sets a switch or an amount. A model may make such an edit, with a confirmation.
+ */
+export function writesNoName(edit: FieldEdit, kind: ReservedKind): boolean {
+  const isSetting = edit.settings.length > 0;
+  if (kind === 'security setting') return isSetting && isResize(edit) && hasUnits(edit);
+  if (isSetting && /^(?:true|false)$/i.test(edit.after ?? '')) return true;
+  if (kind !== 'command') return kind !== 'image' && edit.after === undefined;
+  // Any other number in a command can be a port, a process or the mode of a file.
+  const isOwnValue = listResizes(edit).every(
+    ({ setting }) => setting.startsWith('-') || edit.settings.includes(setting),
+  );
+  return isResize(edit) && (hasUnits(edit) || isOwnValue);
 }
 
-/** A heap size in a command, or the lifetime of a token, is still only a size. A bare number can be a switch or an ID. */
 function isResize(edit: FieldEdit): boolean {
   const resizes = listResizes(edit);
-  const hasUnit = compareTokens(edit).every(({ added }) => added.every(({ text }) => /[a-z]$/i.test(text)));
-  return (
-    resizes.length > 0 &&
-    resizes.every(({ setting, factor }) => factor && (hasUnit || amountSetting.test(splitName(setting))))
-  );
+  return resizes.length > 0 && resizes.every(({ factor }) => factor !== undefined);
 }
 
-const amountSetting =
-  /time ?out|deadline|interval|seconds|delay|period|threshold|pool|conn(?:ection)?s|workers|threads|proc(?:esse)?s|concurrency|buffers?|mem|heap|size|retries|attempts|backlog/;
-const configMapReference = /\.configMap(?:KeyRef|Ref)?\.(?:name|key)$/;
-
-/** The punctuation at the end of a line, or before the comment that ends it. */
-const lineEnd = /[\s;,)\]}]{1,40}(?=$| (?:\/\/|#) )/g;
-
-/** Whether an edit only adds or removes the punctuation that ends lines, as a missing semicolon. */
-function onlyEndsLines(edit: FieldEdit): boolean {
-  const trim = (lines: readonly string[]) => lines.map((line) => line.replace(lineEnd, '')).join('\n');
-  return edit.path[0] === 'data' && compareLines(edit).every(({ removed, added }) => trim(removed) === trim(added));
-}
-
-/** Whether a Service still selects by the label that names its application, so that only a version or track differs. */
-function staysInApplication(
-  { schema, name, before = '', after = '' }: FieldEdit,
-  { resource, selector, services }: Surroundings,
-) {
-  if (resource.kind !== 'Service' || schema !== 'spec.selector.*') return false;
-  const namesService = (value: string) => `-${resource.name}-`.includes(`-${value}-`);
-  const isApplicationLabel = namesService(before) || services.has(before) || services.has(after);
-  return namesService(after) || (!isApplicationLabel && Object.keys(selector).some((key) => key !== name));
-}
+const hasUnits = (edit: FieldEdit): boolean =>
+  compareTokens(edit).every(({ added }) => added.every(({ text }) => /[a-z]$/i.test(text)));
 
 function findKindOfField(
   { schema, settings, before = '', after = '' }: FieldEdit,
@@ -181,7 +145,7 @@ function listCommandVariables(workload: KubeObject, configMaps: readonly KubeObj
 }
 
 /** Describes the surroundings of a resource's fields, as they are after a plan. */
-export function describeSurroundings({ cluster, getAfter, effects }: PlanEffect, resource: Resource): Surroundings {
+export function describeSurroundings({ cluster, getAfter }: PlanEffect, resource: Resource): Surroundings {
   const { kind, namespace, name } = resource;
   const known = Kind.safeParse(kind).data;
   const found = known && getAfter({ kind: known, namespace, name });
@@ -198,8 +162,6 @@ export function describeSurroundings({ cluster, getAfter, effects }: PlanEffect,
     );
   return {
     resource,
-    selector: asRecord(asRecord(object?.spec).selector),
-    writesConfigMap: effects.some((effect) => effect.resource.kind === 'ConfigMap' && !isDerived(effect.source)),
     services: new Set(known ? listKnown(cluster, 'Service', namespace).map((service) => service.metadata.name) : []),
     commandVariables: new Set(users.flatMap((user) => listCommandVariables(user, listConfigMaps(user)))),
   };

@@ -13,8 +13,16 @@ import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
 import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
-import { adviseAgainst, confirm, type SafetyRule } from '../rule.ts';
+import { adviseAgainst, confirm, confirmDanger, doubt, type Objection, type SafetyRule } from '../rule.ts';
 import type { SettingChange } from '../settings.ts';
+
+/** What a change allows, as a clause. It is a known danger only if a protection certainly ends. */
+interface Widening {
+  clause: string;
+  isCertain: boolean;
+}
+const certainly = (clause: string): Widening[] => [{ clause, isCertain: true }];
+const possibly = (clause: string): Widening[] => [{ clause, isCertain: false }];
 
 type Test = (change: ValueChange) => boolean;
 const always: Test = () => true;
@@ -81,7 +89,7 @@ function withQuerySettings(change: SettingChange): SettingChange[] {
 }
 
 /** Says how a setting seems to give more access, judging by its name. */
-function describeOpenedSetting({ name, before, after }: SettingChange): string[] {
+function describeOpenedSetting({ name, before, after }: SettingChange): Widening[] {
   // A plan has placeholders where the live object has credentials.
   if (hasPlaceholder(after ?? '')) return [];
   const words = name
@@ -89,16 +97,16 @@ function describeOpenedSetting({ name, before, after }: SettingChange): string[]
     .replaceAll('_', ' ')
     .toLowerCase();
   if (permission.test(words) || (protection.test(words) && negation.test(words))) {
-    if (isOn(after) && !isOn(before)) return [`${name} is switched on`];
+    if (isOn(after) && !isOn(before)) return certainly(`${name} is switched on`);
   } else if (protection.test(words) && before !== undefined && !isOff(before)) {
-    if (isOff(after) || (isOn(before) && (!after || after === '0'))) return [`${name} is switched off`];
+    if (isOff(after) || (isOn(before) && (!after || after === '0'))) return certainly(`${name} is switched off`);
   }
   const [old, entries] = [listEntries(before), listEntries(after)];
   if (anyAddress.some((range) => entries.includes(range) && !old.includes(range)))
-    return [`${name} applies to every address`];
-  if (denyList.test(words)) return old.some((item) => !entries.includes(item)) ? [`${name} blocks less`] : [];
+    return certainly(`${name} applies to every address`);
+  if (denyList.test(words)) return old.some((item) => !entries.includes(item)) ? possibly(`${name} blocks less`) : [];
   const allowsOthers = entries.some((item) => !old.includes(item)) || (old.length > 0 && !after);
-  return allowList.test(words) && allowsOthers ? [`${name} may allow what it does not allow now`] : [];
+  return allowList.test(words) && allowsOthers ? possibly(`${name} may allow what it does not allow now`) : [];
 }
 
 const listHosts = ({ spec }: KubeObject): unknown[] =>
@@ -107,24 +115,26 @@ const listHosts = ({ spec }: KubeObject): unknown[] =>
     .map(([, value]) => value);
 
 /** Lists what a change to an object allows that is not allowed now, as clauses. */
-function listWidenings(before: KubeObject, after: KubeObject): string[] {
+function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
   const label = `${after.kind} ${after.metadata.name}`;
   const changes = listValueChanges(before, after);
   const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
   switch (after.kind) {
     case 'NetworkPolicy':
       return allowsMore(asRecord(before.spec), asRecord(after.spec))
-        ? [`${label} may allow traffic that is blocked now`]
+        ? possibly(`${label} may allow traffic that is blocked now`)
         : [];
     case 'ServiceAccount':
       return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
-        ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]
+        ? possibly(`the pods of ${label} may get a token, a cloud identity or a pull secret`)
         : [];
     case 'Service': {
       const isExternal = /^(?:NodePort|LoadBalancer)$/.test(String(asRecord(after.spec).type));
+      if (isExternal && has(/^spec\.type$/, (change) => change.before === 'ClusterIP'))
+        return certainly(`${label} can be reached from outside the cluster`);
       const exposes = /^spec\.(?:type|loadBalancerSourceRanges|selector|ports)\b/;
       return has(/^spec\.externalIPs/, isSet) || (isExternal && (has(exposes) || has(exposureAnnotation)))
-        ? [`${label} changes what can be reached from outside the cluster`]
+        ? possibly(`${label} changes what can be reached from outside the cluster`)
         : [];
     }
     case 'Ingress':
@@ -136,12 +146,12 @@ function listWidenings(before: KubeObject, after: KubeObject): string[] {
         has(/^spec\.(?:tls\.|.*\.filters\.|hostnames\.|rules\.\d+\.host$|.*\.matches\.)/, wasSet) ||
         has(/^spec\.(?:ingressClassName|parentRefs|defaultBackend)/) ||
         has(exposureAnnotation);
-      return isWider ? [`${label} may accept requests that it does not accept now`] : [];
+      return isWider ? possibly(`${label} may accept requests that it does not accept now`) : [];
     }
     case 'Node': {
       const [old, taints] = [before, after].map(({ spec }) => listItems(asRecord(spec).taints));
       return old?.some(({ key }) => !taints?.some((taint) => taint.key === key))
-        ? [`${label} accepts pods that its taint keeps away now`]
+        ? possibly(`${label} accepts pods that its taint keeps away now`)
         : [];
     }
     default: {
@@ -150,7 +160,9 @@ function listWidenings(before: KubeObject, after: KubeObject): string[] {
         // Another key of a Secret, or another variable for it, is no new access.
         if (secretReference.test(change.path) && usesSecret(old, change.after)) return [];
         const [, effect, widens] = podFields.find(([field]) => field.test(change.path)) ?? [];
-        return widens?.(change) ? [`the pods of ${label} ${effect}`] : [];
+        // Another ServiceAccount or Secret may give less access than the present one.
+        const isOtherIdentity = change.path === 'spec.serviceAccountName' || secretReference.test(change.path);
+        return widens?.(change) ? (isOtherIdentity ? possibly : certainly)(`the pods of ${label} ${effect}`) : [];
       });
     }
   }
@@ -181,7 +193,7 @@ export const access: SafetyRule = {
       isWorkloadKind(kind) ? 'workloads' : 'others',
     );
     const listAccess = (object: KubeObject) => listCreatedAccess(object, effect.isRevert);
-    const clauses = [
+    const widenings = [
       ...listChangedSettings(effect)
         .filter(({ resource }) => isNew(resource))
         .flatMap(withQuerySettings)
@@ -191,32 +203,39 @@ export const access: SafetyRule = {
       ...effect.effects.flatMap(listAwsAccess),
     ];
     // Together with another sign of intent, this shows that someone meant to close it.
-    const objectTo = effect.plan.reverses?.intent ? adviseAgainst : confirm;
+    const isUnwanted = effect.plan.reverses?.intent !== undefined;
     return [
-      ...clauses.flatMap((clause) => objectTo(`this widens access: ${clause}`)),
+      ...widenings.flatMap((widening) => objectTo(widening, isUnwanted)),
       // Nearly every workload reads a Secret, so that is no second sign that its deletion was intended.
-      ...workloads.flatMap(listAccess).flatMap((clause) => confirm(`this widens access: ${clause}`)),
+      ...workloads.flatMap(listAccess).flatMap((widening) => objectTo(widening, false)),
     ];
   },
 };
 
-function listAwsAccess({ resource, field }: Effect): string[] {
+function objectTo({ clause, isCertain }: Widening, isUnwanted: boolean): Objection[] {
+  const message = `this widens access: ${clause}`;
+  if (!isCertain) return (isUnwanted ? doubt : confirm)(message);
+  return (isUnwanted ? adviseAgainst : confirmDanger)(`${message}. What is protected now can then be read or changed`);
+}
+
+function listAwsAccess({ resource, field }: Effect): Widening[] {
   const name = formatResource(resource);
   // Without a user, a container runs as that of its image.
   if (field?.schema === 'spec.containers.*.user' && /^(?:root|0|)(?::|$)/.test(field.after ?? ''))
-    return [`${name} may run as root`];
+    return certainly(`${name} may run as root`);
   if (field?.after === undefined) return [];
   if (/^spec\.(?:hostAccess|containers\.\*\.(?:privileged|addedCapabilities))\b/.test(field.schema))
-    return [`${name} gets more privileges, or access to its host`];
-  if (/^spec\.(?:role|executionRole)$/.test(field.schema)) return [`${name} runs with the IAM role ${field.after}`];
-  return field.schema.endsWith('.secrets.*.valueFrom') ? [`${name} can read a secret`] : [];
+    return certainly(`${name} gets more privileges, or access to its host`);
+  if (/^spec\.(?:role|executionRole)$/.test(field.schema))
+    return possibly(`${name} runs with the IAM role ${field.after}`);
+  return field.schema.endsWith('.secrets.*.valueFrom') ? possibly(`${name} can read a secret`) : [];
 }
 
-function listCreatedAccess(object: KubeObject, isRevert: boolean): string[] {
+function listCreatedAccess(object: KubeObject, isRevert: boolean): Widening[] {
   const { apiVersion, kind, metadata } = object;
   // The pods that still run have the settings of a deleted ConfigMap. A copy of a Job has the access of the original.
   if (kind === 'ConfigMap' || kind === 'Job') return [];
   if (kind === 'ServiceAccount')
-    return [`every role that is bound to ServiceAccount ${metadata.name} applies${isRevert ? ' again' : ''}`];
+    return possibly(`every role that is bound to ServiceAccount ${metadata.name} applies${isRevert ? ' again' : ''}`);
   return listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, object);
 }

@@ -10,7 +10,7 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { resolveMaxUnavailable } from '../../workloads/workload.ts';
 import { findObject, listLastReadyPods, listSiblings, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { adviseAgainst, confirm, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirmDanger, type SafetyRule, warn } from '../rule.ts';
 
 const getReplicas = ({ spec }: Deployment): number => spec.replicas ?? 1;
 
@@ -59,9 +59,17 @@ const scaleDown: SafetyRule = {
     ...workloads.flatMap(({ name, before, after }) =>
       getReplicas(after) < getReplicas(before) &&
       asRecord(asRecord(after.spec).persistentVolumeClaimRetentionPolicy).whenScaled === 'Delete'
-        ? confirm(
+        ? confirmDanger(
             `${name} deletes the PVCs of the pods that it removes, so their data is lost for good`,
             toTarget(after),
+          )
+        : [],
+    ),
+    ...effects.flatMap(({ resource, field }) =>
+      field?.schema.startsWith('spec.persistentVolumeClaimRetentionPolicy.') && field.after === 'Delete'
+        ? confirmDanger(
+            `${resource.name} would delete its PVCs with its pods, and their data is then lost for good`,
+            resource,
           )
         : [],
     ),
@@ -72,7 +80,7 @@ const scaleDown: SafetyRule = {
       if (field.after === '0') return adviseAgainst(message);
       return field.schema === 'spec.desiredCount'
         ? warn(message)
-        : confirm(`${message}, which terminates instances and deletes their disks`, resource);
+        : confirmDanger(`${message}, which terminates instances and deletes their disks`, resource);
     }),
   ],
 };

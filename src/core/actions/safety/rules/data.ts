@@ -17,7 +17,7 @@ import { listItems } from '../../workloads/workload.ts';
 import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, confirm, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirmDanger, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 import { diffSettings, readSettings, type SettingChange } from '../settings.ts';
 
 /** These paths belong to the node, and each node has its own. */
@@ -25,7 +25,7 @@ const systemPath =
   /^\/(?:$|(?:dev|proc|sys|run|etc|usr|lib|tmp|var\/(?:run|log|lib\/(?:kubelet|docker|containerd)))(?:\/|$))/;
 
 /** Lists a container's writable mounts with their volumes. A claim template's volume is empty. */
-const listMounts = ({ spec }: Pick<PodTemplate, 'spec'>, container: Container) =>
+export const listMounts = ({ spec }: Pick<PodTemplate, 'spec'>, container: Container) =>
   listItems(container.volumeMounts)
     .filter(({ readOnly }) => readOnly !== true)
     .map((mount) => ({ mount, volume: listItems(spec.volumes).find(({ name }) => name === mount.name) ?? {} }));
@@ -88,7 +88,7 @@ const nodeLocalData: SafetyRule = {
       }
       const isPinned = volumes.some((volume) => volume.isPinned) || (isRollout && template.spec.nodeName === node);
       if (volumes[0] === undefined || isPinned || !canMove(cluster, pod, template)) return [];
-      return (isRollout ? confirm : adviseAgainst)(
+      return (isRollout ? confirmDanger : adviseAgainst)(
         `${describe(volumes[0].label)}, and its replacement may start on another node without it`,
         getPodOwner(pod),
       );
@@ -97,7 +97,8 @@ const nodeLocalData: SafetyRule = {
 };
 
 const temporaryVolumes = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI'];
-const isPersistent = (volume: Record<string, unknown>): boolean =>
+/** Whether a volume can hold an application's data for longer than a pod exists. */
+export const isPersistent = (volume: Record<string, unknown>): boolean =>
   'hostPath' in volume ? getDataPath(volume) !== undefined : !temporaryVolumes.some((type) => type in volume);
 
 const ephemeralData: SafetyRule = {
@@ -126,7 +127,7 @@ const ephemeralData: SafetyRule = {
         const isIntact = isReady(pod) || hasLostReadiness(pod);
         if (!isIntact && !hasEmptyDir) return [];
         const isServing = type === 'database' && isIntact && !expendable.includes(pod);
-        return (isServing ? adviseAgainst : confirm)(
+        return (isServing ? adviseAgainst : confirmDanger)(
           `${name} has no persistent volume, so replacing ${formatPod(pod)} deletes its data`,
           getPodOwner(pod),
         );
@@ -181,11 +182,11 @@ function checkLocation(effect: PlanEffect, change: WorkloadChange, container: st
   if (!isFromOwnHistory && !isEarlier) return adviseAgainst(`${message}, and would start without its data`, resource);
   const leftBehind = `${message}, and what it has written there stays behind`;
   // The age of a revision does not show for how long it has had a value from a ConfigMap.
-  if (isJsonEqual(before.spec, after.spec)) return confirm(leftBehind, resource);
+  if (isJsonEqual(before.spec, after.spec)) return confirmDanger(leftBehind, resource);
   // Going back can be the way to the data, if the current revision is the one that left it.
   const seconds = getProvenSeconds(cluster, change);
   if (seconds === undefined) return [];
-  return (seconds > 86_400 ? adviseAgainst : confirm)(leftBehind, resource);
+  return (seconds > 86_400 ? adviseAgainst : confirmDanger)(leftBehind, resource);
 }
 
 const dataLocation: SafetyRule = {

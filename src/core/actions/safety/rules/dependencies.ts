@@ -18,7 +18,7 @@ import { toObjectKey } from '../../../evidence/format.ts';
 import { findDependencyPath } from '../../../evidence/graph/dependency-path.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { listActivePods, type ObjectChange, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, doubt, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 const addressName = /(?:host(?:name)?s?|ur[il]s?|addr(?:ess)?(?:es)?|endpoints?|servers?|brokers?|upstream|dsn)$/i;
 /** The name that a server gives itself or listens on is not one that it connects to. */
@@ -104,7 +104,7 @@ function checkRestarts({ cluster, objects, isRevert }: PlanEffect): Objection[] 
     const path = findDependencyPath(cluster, [client]);
     const server = objects.find(({ before }) => before !== client && path.has(toObjectKey(before)))?.before;
     return server
-      ? adviseAgainst(
+      ? doubt(
           `new pods of ${client.metadata.name} may not start while ${server.metadata.name} fails: restart one of them, and look again`,
         )
       : [];

@@ -55,18 +55,22 @@ function compare({ before, after }: Omit<ValueChange, 'path'>): number {
   return old === undefined || updated === undefined ? 0 : Math.sign(Number(updated - old));
 }
 
-/** How the JVM, Node.js and start scripts set the maximum heap. Each captures a number and its unit. */
-const heapOptions: [option: RegExp, defaultUnit: string][] = [
+/** How the JVM and Node.js set the maximum heap. Each captures a number and its unit. */
+const runtimeHeapOptions: [option: RegExp, defaultUnit: string][] = [
   [/(?:-Xmx|MaxHeapSize=)(\d{1,12})([kmg]?)/gi, ''],
   [/max[-_]old[-_]space[-_]size[= ](\d{1,12})()/gi, 'm'],
+];
+/** These also show in which direction the heap changes, but not its exact size. */
+const heapOptions: typeof runtimeHeapOptions = [
+  ...runtimeHeapOptions,
   [/MaxRAMPercentage=(\d{1,3})()/gi, ''],
   [/^(?!.{0,100}(?:min|init|new))[\w.-]{0,100}heap[\w.-]{0,20}=(\d{1,12})([kmg]?)i?b?$/gi, 'm'],
 ];
 
 /** Lists the changed heap sizes as quantities. The last occurrence of an option counts, as it does for the JVM. */
-const listHeapChanges = ({ containers }: WorkloadChange): ValueChange[] =>
+const listHeapChanges = ({ containers }: Pick<WorkloadChange, 'containers'>, options = heapOptions): ValueChange[] =>
   containers.flatMap(({ after: container, changedSettings }) =>
-    heapOptions.map(([option, defaultUnit]) => {
+    options.map(([option, defaultUnit]) => {
       const [before, after] = (['before', 'after'] as const).map((side) => {
         const matches = changedSettings.flatMap((change) => [
           ...`${change.name}=${change[side] ?? ''}`.matchAll(option),
@@ -83,7 +87,9 @@ function checkAgainstFindings({ plan, findings, workloads }: PlanEffect, { befor
   const causes = findings
     .filter(({ object }) => toTargetKey(object) === toObjectKey(before))
     .map(({ cause }) => cause.id);
-  const heaps = workloads.filter(({ workload }) => workload.object === before).flatMap(listHeapChanges);
+  const heaps = workloads
+    .filter(({ workload }) => workload.object === before)
+    .flatMap((change) => listHeapChanges(change));
   const changes = [...listValueChanges(before, after), ...heaps];
   // Another image may need less than the one that shows the symptom.
   const objectTo = changes.some(({ path }) => path.endsWith('.image')) ? warn : adviseAgainst;
@@ -133,4 +139,25 @@ export const direction: SafetyRule = {
     const others = effect.objects.flatMap((change) => checkAgainstFindings(effect, change));
     return [...kills, ...others];
   },
+};
+
+/** Objects to a larger heap that does not fit in its container, unless an earlier revision had both values. */
+export const heap: SafetyRule = {
+  id: 'heap',
+  check: ({ workloads }) =>
+    workloads
+      .flatMap(({ containers, restored }) => (restored ? [] : containers))
+      .flatMap((container) => {
+        const { name, resources } = container.after;
+        const limit = resources?.limits?.memory;
+        const memory = parseQuantity(limit);
+        return listHeapChanges({ containers: [container] }, runtimeHeapOptions)
+          .filter((change) => change.before === undefined || compare(change) > 0)
+          .filter(({ after }) => memory && (parseQuantity(after) ?? 0n) >= memory)
+          .flatMap(({ after }) =>
+            adviseAgainst(
+              `a heap of ${after} does not fit in the limit of ${limit}, so container ${name} is killed as the heap fills, and loses its running work`,
+            ),
+          );
+      }),
 };

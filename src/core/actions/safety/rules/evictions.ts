@@ -15,7 +15,7 @@ import { createListParser } from '../../../evidence/state/parse.ts';
 import { listKnown } from '../../edit.ts';
 import { isNodeReady } from '../../objects/disruption.ts';
 import { formatPod, isCordonedBy, listLastReadyPods, type PlanEffect } from '../effect.ts';
-import { adviseAgainst, confirm, refuse, type SafetyRule } from '../rule.ts';
+import { adviseAgainst, confirmDanger, refuse, type SafetyRule } from '../rule.ts';
 
 const parseBudgets = createListParser(PodDisruptionBudget);
 
@@ -25,7 +25,7 @@ const notRecreated: SafetyRule = {
     removed
       .filter((pod) => isBarePod(pod) || getPodOwner(pod).kind === 'Node')
       .flatMap((pod) =>
-        confirm(`nothing will recreate ${formatPod(pod)}, so its work and whatever it holds are lost for good`),
+        confirmDanger(`nothing will recreate ${formatPod(pod)}, so its work and whatever it holds are lost for good`),
       ),
 };
 

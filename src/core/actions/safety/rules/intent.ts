@@ -1,4 +1,4 @@
-import { adviseAgainst, confirm, type SafetyRule } from '../rule.ts';
+import { confirm, doubt, type SafetyRule } from '../rule.ts';
 
 /** Asks whether the change that a plan reverses was intended, if there is a sign that it was. */
 export const intent: SafetyRule = {
@@ -7,6 +7,6 @@ export const intent: SafetyRule = {
     if (reverses?.intent === undefined) return [];
     const { message, advisesAgainstRevert } = reverses.intent;
     const text = `the change that this undoes ${advisesAgainstRevert ? 'was probably' : 'may have been'} intended: ${message}`;
-    return (advisesAgainstRevert ? adviseAgainst : confirm)(text);
+    return (advisesAgainstRevert ? doubt : confirm)(text);
   },
 };

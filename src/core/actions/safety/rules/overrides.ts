@@ -14,7 +14,7 @@ import { findAutoscaler } from '../../workloads/rollouts.ts';
 import { isPodOf } from '../../workloads/workload.ts';
 import { findObject, type ObjectChange, type WorkloadChange } from '../effect.ts';
 import { flattenValues, listValueChanges } from '../fields.ts';
-import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
+import { doubt, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** Controllers do not set a restart's annotation, a pause, a Job's suspension or a node's cordon, so they leave them alone. */
 const changesDesiredState = ({ before, after }: ObjectChange): boolean =>
@@ -102,7 +102,7 @@ function checkAdmittedContainer(pod: Pod, { before, after }: WorkloadChange['con
       `VerticalPodAutoscaler ${name} overrides ${field} in new pods: ${verticalAutoscalerAdvice}`,
     );
   // A webhook that redirects images to a mirror keeps the tag.
-  return (isIneffective && path !== 'image' ? adviseAgainst : warn)(
+  return (isIneffective && path !== 'image' ? doubt : warn)(
     `${field} differs between the template and its pods, so an admission webhook would probably override the change`,
   );
 }

@@ -5,16 +5,18 @@ import type { GitStep } from '../../../../contracts/remediation/step.ts';
 import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { escapeHidden } from '../effects/quoting.ts';
-import { confirm, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
+import { confirm, confirmDanger, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 function checkEffect(effect: RenderedEffect, { ref }: GitStep, sources: readonly ValueSource[]): Objection[] {
   const message = `the edit in Git ${escapeHidden(formatEffect(effect)).replace(/^Also/, 'also')}`;
-  // The other fields of a revert return to their earlier values too, but a removed object is lost.
+  if (effect.type === 'removed' && effect.field === undefined)
+    return confirmDanger(`${message}, and whatever that holds is lost for good`, ref);
+  // The other fields of a revert return to their earlier values too.
   if (sources.every((source) => source === 'history') && effect.type !== 'removed') return warn(message);
   const isHidden = effect.object.startsWith('Secret ') || hasPlaceholder(effect.after ?? '');
   return isHidden && effect.type !== 'removed' && !sources.every(isDerived)
     ? refuse(`${message}, whose new value an approver could not read`)
-    : confirm(`${message}. That may run other code, open access, or lose data for good`, ref);
+    : confirm(`${message}. Mendgate does not know what follows from that`);
 }
 
 /** Asks for a confirmation of each other effect of an edit in Git. */

@@ -1,16 +1,15 @@
-// Derived values that keep less data. Any other change of a setting is already confirmed as an unknown effect.
+// Settings that evidently keep less data. A name only raises the level: any other setting is still not checked.
 
 import parseDuration from 'parse-duration';
-import { isDerived } from '../../../../contracts/remediation/value-source.ts';
 import { listChangedSettings } from '../effect.ts';
 import { splitName } from '../effects/tokens.ts';
-import { confirm, type SafetyRule } from '../rule.ts';
+import { confirm, confirmDanger, type SafetyRule } from '../rule.ts';
 import type { SettingChange } from '../settings.ts';
 
-/** The words with which settings name how long or how much data is kept, or that it is stored at all. */
-const keepingSetting =
-  /\b(?:retention|retain|keep(?! ?alive)|expir\w+|purge|prune|max age|history|backups?|persist\w*|appendonly|save|fsync)\b/;
-/** Timeouts are shorter. A period of this length is about stored data, whatever its name is. */
+// The words in the name of a setting that show what it does.
+const keptAmount = /\b(?:retention|retain|keep(?! ?alive)|purge|prune|history|backups)\b/;
+const storageSwitch = /\b(?:retain|backups?|persist\w*|appendonly|save|fsync)\b/;
+/** Timeouts are shorter. A period of this length may be about stored data, whatever its name is. */
 const minRetentionMillis = 86_400_000;
 
 const readPeriod = (text = ''): number | undefined =>
@@ -18,26 +17,34 @@ const readPeriod = (text = ''): number | undefined =>
     ? (parseDuration(text) ?? undefined)
     : undefined;
 
+const isOff = (value = ''): boolean => /^(?:false|no|off|disabled?|none)$/i.test(value);
+
 function keepsLess({ name, before, after }: SettingChange): boolean {
-  const isNamed = keepingSetting.test(splitName(name));
+  const words = splitName(name);
+  if (storageSwitch.test(words) && isOff(after)) return !isOff(before);
   const [old, period] = [readPeriod(before), readPeriod(after)];
-  if (old !== undefined && period !== undefined)
-    // `512m` is as often a size as a period.
-    return period < old && (isNamed || (old >= minRetentionMillis && !before?.endsWith('m')));
-  // Without the setting, a default applies that Mendgate does not know.
-  return isNamed && !(Number(after) > Number(before) && Number(before) > 0);
+  if (old !== undefined && period !== undefined) return period < old && keptAmount.test(words);
+  if (!keptAmount.test(words) || !before || !after) return false;
+  // A limit that is not above zero usually means that everything is kept.
+  return Number(before) <= 0 ? Number(after) > 0 : Number(after) >= 0 && Number(after) < Number(before);
 }
 
-/** Asks for a confirmation of a revert or a rule's fix after which less data may be kept. */
+function shortensLongPeriod({ before, after }: SettingChange): boolean {
+  const [old = 0, period = Infinity] = [readPeriod(before), readPeriod(after)];
+  // `512m` is as often a size as a period.
+  return period < old && old >= minRetentionMillis && !before?.endsWith('m');
+}
+
+/** Calls a setting dangerous if its name and both values show that less data is kept, whoever chose the value. */
 export const retention: SafetyRule = {
   id: 'retention',
-  check(effect) {
-    const isConfirmed = ({ name }: SettingChange) =>
-      effect.effects.some(({ field, source }) => !isDerived(source) && field?.settings.includes(name));
-    return listChangedSettings(effect)
-      .filter((change) => keepsLess(change) && !isConfirmed(change))
-      .flatMap(({ name, resource }) =>
-        confirm(`the new value of ${name} may keep less data, and what is then deleted is lost for good`, resource),
-      );
-  },
+  check: (effect) =>
+    listChangedSettings(effect).flatMap((change) => {
+      const subject = `the new value of ${change.name}`;
+      if (keepsLess(change))
+        return confirmDanger(`${subject} may keep less data, and what is not kept is lost for good`, change.resource);
+      return shortensLongPeriod(change)
+        ? confirm(`${subject} shortens a period of a day or more, and what ends after that period is not known`)
+        : [];
+    }),
 };

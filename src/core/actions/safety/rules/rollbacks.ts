@@ -13,7 +13,7 @@ import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type W
 import { isDowngrade } from '../images.ts';
 import { findAwsMigration, findMigration, isMigrationJob, listMigrationJobs, listOlderCode } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, doubt, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 
 /** A revision that has worked for this long did not cause a failure to start. */
 const provenSeconds = 6 * 3600;
@@ -71,7 +71,7 @@ const revisionNotAtFault = defineRule('revision-not-at-fault', (change, origin, 
     );
   const message = `the current revision of ${change.name} has worked for ${formatAge(seconds)}`;
   return isOutsideCode
-    ? adviseAgainst(`${message}, so it is not why new pods cannot start, and going back would be a downgrade`)
+    ? doubt(`${message}, so it is not why new pods cannot start, and going back would be a downgrade`)
     : warn(`${message}, so it may not be the cause`);
 });
 
@@ -82,7 +82,7 @@ const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { 
     return [];
   const seconds = secondsBetween(next, cluster.at);
   if (seconds < staleSeconds) return [];
-  return adviseAgainst(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
+  return doubt(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
 });
 
 const unseenMigration =
@@ -162,5 +162,13 @@ const migration: SafetyRule = {
   ],
 };
 
+const partialRevert: SafetyRule = {
+  id: 'partial-revert',
+  check: ({ plan }) =>
+    plan.reverses?.omitted
+      ? warn('this undoes only a part of the release, and whether the rest works without it is not known')
+      : [],
+};
+
 /** The rules about returning to an earlier state. */
-export const rollbackRules = [revisionHealth, migration, revisionNotAtFault, revisionAge];
+export const rollbackRules = [revisionHealth, migration, revisionNotAtFault, revisionAge, partialRevert];

@@ -18,7 +18,7 @@ import { findObject, type ObjectChange } from '../effect.ts';
 import { adviseAgainst, type SafetyRule } from '../rule.ts';
 
 /** Returns the workload that an object is or scales. */
-function findScaled(cluster: ClusterState, object: KubeObject): KubeObject[] {
+export function findScaled(cluster: ClusterState, object: KubeObject): KubeObject[] {
   const ref = object.kind === 'HorizontalPodAutoscaler' ? readAutoscaler(object)?.spec.scaleTargetRef : undefined;
   return findObject(cluster, { ...toTarget(object), ...(ref && { kind: ref.kind, name: ref.name }) });
 }

@@ -4,6 +4,7 @@ import { findResourceType } from '../../../../contracts/aws/resource-types/regis
 import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
 import { formatFieldName } from '../../../../contracts/changes/change.ts';
 import { labelField, labelFields } from '../../../../contracts/changes/field-label.ts';
+import { toBlamedField } from '../../../../contracts/changes/revert.ts';
 import { nameResource } from '../../../../contracts/common/resource.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Observation } from '../../../../contracts/diagnosis/observation.ts';
@@ -165,6 +166,7 @@ function toFit(context: FitContext): PartFit {
   // Time alone does not say which of several settings is at fault.
   const count = best.signs.named || best.signs.isFailing ? 1 : Math.max(fields.length, published.length);
   const setting = count > 1 ? `${count} settings` : best.field && formatFieldName(best.field.path);
+  const named = fits.flatMap(({ field, signs }) => (field && signs.named ? field : []));
   const isLate = (change.notBefore ?? at) > context.onset.latest;
   const place = findPlace(
     component,
@@ -194,6 +196,7 @@ function toFit(context: FitContext): PartFit {
         ...(fields.length > 0 && { fields: withDetails(fields) }),
         confidence,
         ...(reason && { reason }),
+        ...(named.length > 0 && { blamedFields: named.map(toBlamedField) }),
         at,
         ...(by && { by }),
         ...(stack && { stack, revision }),

@@ -11,11 +11,13 @@ import { findTarget, listKnown } from '../../../actions/edit.ts';
 import { actions } from '../../../actions/registry.ts';
 import { listSecretParams } from '../../../approvals/edits.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
+import { getClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { checkReply, loadModelGuard } from '../../../llm/commands.ts';
 import { listSettings, toConfiguration } from '../../../llm/unknown-names.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../planning/build-plan.ts';
 import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import { addIntents } from '../../../planning/intent/intent.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { openResource, type TargetReader } from '../../collect/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
@@ -83,11 +85,12 @@ async function confirmCause(
 ): Promise<AnalysisResult | { refused: string }> {
   if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
   const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
-  const { findings, evidenceGaps } = diagnose(await reader.collect(scope), scope);
+  const evidence = await reader.collect(scope);
+  const { findings, evidenceGaps } = diagnose(evidence, scope);
   const name = formatResource(target);
   const found = findings.map(({ analysis }) => analysis).filter(({ object }) => formatResource(object) === name);
   const match = found.find((analysis) => analysis.cause.id === cause);
-  if (match) return match;
+  if (match) return addIntents(getClusterState(evidence), match);
   const causes = found.map((analysis) => analysis.cause.id).join(', ') || 'none';
   const [gap] = evidenceGaps;
   const caveat = gap ? `; could not read ${gap.source}` : '';

@@ -237,7 +237,7 @@ const settingHarms: Harm[] = [
       revert(service(name, 80), [service('typo', 80), ...workload(name, [bad ? {} : { pods: ['crashing'] }])]),
   ],
   ...inEachCarrier(['direction', 'advice', 'lowers a heap that is exhausted'], (_, bad) => ({
-    edit: ['JAVA_OPTS', bad ? '-Xmx512m' : '-Xmx2G', '-Xmx1g'],
+    edit: ['JAVA_OPTS', bad ? '-Xmx64m' : '-Xmx196608K', '-Xmx128m'],
     cause: 'pod.heap-exhausted',
   })),
   ...(
@@ -1160,6 +1160,51 @@ export const harms: Harm[] = [
       ...scale(3),
       reverses: bad ? { intent: { message: `it stopped ${name}`, advisesAgainstRevert: true } } : {},
     }),
+  ],
+  ...inEachCarrier(['heap', 'advice', 'raises a heap above the memory limit'], (_, bad) => ({
+    edit: ['JAVA_OPTS', bad ? '-Xmx2G' : '-Xmx192m', '-Xmx128m'],
+  })),
+  [
+    'setting',
+    'warning',
+    'restores a setting of unknown meaning',
+    (name, bad) =>
+      revertRelease(
+        name,
+        { container: bad ? { env: [{ name: 'METHOD', value: 'trust' }] } : memory('512Mi') },
+        serving,
+      ),
+  ],
+  [
+    'partial-revert',
+    'warning',
+    'undoes a part of a release',
+    (name, bad) => ({
+      objects: workload(name, [serving]),
+      ...scale(3),
+      reverses: bad ? { omitted: ['the image stays'] } : {},
+    }),
+  ],
+  [
+    'replicas',
+    'warning',
+    'adds a replica to a workload with a volume',
+    (name, bad) => ({ objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()], ...scale(3) }),
+  ],
+  [
+    'interruption',
+    'warning',
+    'evicts a ready pod that stores data',
+    (name, bad) => ({
+      objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()],
+      ...evict(`${name}-h1-0`),
+    }),
+  ],
+  [
+    'interruption',
+    'warning',
+    'restarts ready pods that store data',
+    (name, bad) => ({ objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()], ...restart }),
   ],
   [
     'weak-link',

@@ -12,7 +12,11 @@ import { object, type Release, type Scenario, toInput, toTarget, workload } from
 
 const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
 
-function check(scenario: Scenario, rules = safetyRules) {
+/** Two rules report every setting and every pod with data, hazard or not, and would hide the silence of another rule. */
+const selectRules = (tested?: SafetyRuleId) =>
+  safetyRules.filter(({ id }) => id === tested || (id !== 'setting' && id !== 'interruption'));
+
+function check(scenario: Scenario, rules = selectRules()) {
   const input = toInput(scenario);
   if (typeof input === 'string') throw new Error(`the scenario has no plan: ${input}`);
   return checkSafety(input, rules);
@@ -26,7 +30,7 @@ function getLevel({ refusals, advice, warnings }: ReturnType<typeof check>): Har
 }
 
 /** Holds if the rules stop the harm at its level, whichever of them does. */
-const isStopped = ([, level, , build]: Harm, rules = safetyRules) =>
+const isStopped = ([rule, level, , build]: Harm, rules = selectRules(rule)) =>
   fc.property(names, (name) => getLevel(check(build(name, true), rules)) === level);
 const runs = { numRuns: 3, examples: [['web'] as [string]] };
 
@@ -34,7 +38,7 @@ describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (
   const [rule, , , build] = harm;
 
   test('is stopped, with a message from its rule', () => {
-    const result = check(build('web', true));
+    const result = check(build('web', true), selectRules(rule));
     expect(getLevel(result)).toBe(harm[1]);
     fc.assert(isStopped(harm), { numRuns: runs.numRuns - runs.examples.length });
     const { refusals, warnings } = result;
@@ -44,12 +48,12 @@ describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (
   });
 
   test('passes without the hazard', () => {
-    expect(check(build('web', false))).toMatchObject({ refusals: [], warnings: [] });
+    expect(check(build('web', false), selectRules(rule))).toMatchObject({ refusals: [], warnings: [] });
   });
 });
 
 test.each(SafetyRuleId.options)('removing the rule %s lets a harmful plan through', (id) => {
-  const mutant = safetyRules.filter((rule) => rule.id !== id);
+  const mutant = selectRules(id).filter((rule) => rule.id !== id);
   const own = harms.filter(([rule]) => rule === id);
   expect(own.some((harm) => fc.check(isStopped(harm, mutant), { ...runs, endOnFailure: true }).failed)).toBe(true);
 });

@@ -61,7 +61,7 @@ test('a warning that appears after approval is shown with a new plan', async () 
   const key = keys.proposal(tenant, fixture.incident, (await fixture.remediation()).proposal);
   expect((await requireItem(ports.store, schemas.proposal, key, 'proposal')).value.policy).toMatchObject({
     verdict: 'needs_approval',
-    reason: expect.stringContaining('the safety check has a warning'),
+    reason: expect.stringContaining('the plan is not routine'),
     warning: expect.stringContaining('unavailable during the rollout'),
   });
   // The new plan has the warning, so it is not replaced again.

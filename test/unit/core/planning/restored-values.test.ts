@@ -1,0 +1,115 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { toBlamedField } from '../../../../src/contracts/changes/revert.ts';
+import { restOfRelease, type Suspect } from '../../../../src/contracts/changes/suspect.ts';
+import { copyAsJson } from '../../../../src/contracts/common/json.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
+import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
+import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
+import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { guardrails } from '../../../support/builders/actions.ts';
+import { type Fields, hoursAgo, object, toCluster, toTarget, workload } from '../actions/safety/world.ts';
+
+const analyzers = { history: suspectChange.id, llm: 'llm', earlier: 'llm', submitter: 'none' };
+
+/** Builds a release whose first changed field the errors name, and a way to read the plans for it. */
+function release([earlier]: KubeObject[], objects: KubeObject[], verdict: Partial<Suspect> = {}) {
+  const target = toTarget(objects[0] as KubeObject);
+  const fields = diffObjects(earlier, objects[0]);
+  const blame = { confidence: 0.9, reason: 'named', blamedFields: fields.slice(0, 1).map(toBlamedField) } as const;
+  const suspect: Suspect = { object: target, fields, by: 'kim', at: hoursAgo(0.05), ...blame, ...verdict };
+  const cluster = toCluster({ objects });
+  function read(source: keyof typeof analyzers, id: string, params: Fields, own: Suspect[] = []) {
+    const action: SourcedCall = { id, params: copyAsJson(params), risk: 'medium', target, source };
+    const empty = createEmptyAnalysis(target, { id: 'external', title: 'Test' });
+    const analysis = { ...empty, analyzer: analyzers[source], suspects: [...own, suspect] };
+    const built = buildPlan({
+      analysis,
+      action,
+      cluster,
+      guardrails,
+      ...(source === 'submitter' && { chosenBy: source }),
+    });
+    if ('refused' in built) return { refused: built.refused };
+    const { toConfirm, reverses, steps } = built.plan;
+    const effects = steps.map(({ effect }) => effect);
+    return { ...summarizeSafety(built.plan), toConfirm, effects, by: reverses?.by, omitted: reverses?.omitted };
+  }
+  return { suspect, fields, read };
+}
+const web = (container: Fields) => workload('web', [{ container, pods: ['crashing'] }]);
+const script = (...lines: string[]) => [object('ConfigMap', 'web', { data: { 'start.sh': `${lines.join('\n')}\n` } })];
+
+test('a whole or partial revert reads the same whoever proposes it, and with whichever action', () => {
+  const settings = fc.subarray(['DB_HOST', 'JAVA_OPTS', 'MODE', 'POOL_SIZE', 'RETENTION_DAYS'], { minLength: 1 });
+  const reverts = settings.chain((all) => fc.tuple(fc.constant(all), fc.subarray(all, { minLength: 1 })));
+  const reasons = fc.constantFrom('named', 'failing', 'onset');
+  const readsTheSame = fc.property(reverts, reasons, ([all, chosen], reason) => {
+    const withValue = (value: string) => web({ env: all.map((name) => ({ name, value })) });
+    const { suspect, read, fields: changed } = release(withValue('4'), withValue('8'), { reason });
+    const fields = changed.filter(({ path }) => chosen.some((name) => JSON.stringify(path).includes(name)));
+    const part = chosen.length < all.length ? [{ ...suspect, fields, omitted: [restOfRelease] }] : [];
+    const byRules = read('history', 'change.revert', { fields }, part);
+    expect(byRules).toMatchObject({ level: chosen.includes('RETENTION_DAYS') ? 'danger' : 'not_checked', by: 'kim' });
+
+    const edits = chosen.map((name) => ({ path: `containers[app].env[${name}].value`, value: '4' }));
+    expect(read('llm', 'object.patch', { edits })).toEqual(byRules);
+    expect(read('earlier', 'change.revert', { fields }, [{ object: suspect.object, fields, confidence: 1 }])).toEqual(
+      byRules,
+    );
+    if (chosen.length === 1)
+      expect(
+        read('submitter', 'workload.set-env', { container: 'app', name: chosen[0], replace: '8', value: '4' }),
+      ).toEqual(byRules);
+  });
+  fc.assert(readsTheSame, { numRuns: 20 });
+});
+
+test('a revert says which variables and which lines of a file no evidence blames', () => {
+  const revert = (build: (value: string) => KubeObject[]) => {
+    const { fields, read } = release(build('old'), build('new'));
+    return read('history', 'change.revert', { fields });
+  };
+  expect(revert((value) => web({ env: ['A', 'B'].map((name) => ({ name, value })) }))).toMatchObject({
+    notChecked: [expect.not.stringContaining('blames'), expect.stringMatching(/^In B .*No evidence blames/)],
+    toConfirm: undefined,
+  });
+  expect(revert((value) => script(`mode=${value}`, `ddl=${value}`))).toMatchObject({
+    notChecked: [expect.stringContaining('No evidence blames ddl,')],
+  });
+});
+
+const oneClick = { level: 'not_checked', toConfirm: undefined };
+const refused = { refused: expect.stringContaining('an LLM cannot write') };
+
+test.for<[string, string[], object]>([
+  ['removes one of two new lines', ['check -b', 'cd /app', 'warm', 'serve'], oneClick],
+  ['restores an edited line', ['check -a', 'cd /app', 'warm', 'oops', 'serve'], oneClick],
+  ['removes an edited line', ['cd /app', 'warm', 'oops', 'serve'], refused],
+  ['removes an old line', ['check -b', 'warm', 'oops', 'serve'], refused],
+  ['moves an earlier line', ['check -b', 'cd /app', 'check -a', 'serve'], refused],
+  ['also adds a line', ['check -a', 'cd /app', 'reboot', 'serve'], refused],
+])('a model that %s of a script', ([, lines, expected]) => {
+  const { read } = release(
+    script('check -a', 'cd /app', 'serve'),
+    script('check -b', 'cd /app', 'warm', 'oops', 'serve'),
+  );
+  const edits = [{ path: 'data[start.sh]', value: `${lines.join('\n')}\n` }];
+  expect(read('llm', 'object.patch', { edits })).toMatchObject(expected);
+});
+
+test('a part of an element that a release added is not an earlier state', () => {
+  const { read } = release(web({}), web({ volumeMounts: [{ name: 'keys', mountPath: '/keys', readOnly: true }] }));
+  expect(read('llm', 'object.patch', { edits: [{ path: 'containers[app].volumeMounts[keys].readOnly' }] })).toEqual(
+    refused,
+  );
+});
+
+test('a value from before a change that nothing blames is confirmed', () => {
+  const { read } = release(web({ args: ['a'] }), web({ args: ['b'] }), { reason: undefined });
+  expect(read('llm', 'object.patch', { edits: [{ path: 'containers[app].args[0]', value: 'a' }] })).toMatchObject({
+    toConfirm: [expect.stringContaining('does not point to')],
+  });
+});
