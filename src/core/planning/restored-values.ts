@@ -1,7 +1,7 @@
 // Whether a value is restored is a fact about that value, whichever action writes it and whoever proposed it.
 
 import { listChangedValues } from '../../contracts/aws/changes.ts';
-import type { FieldDiff } from '../../contracts/changes/change.ts';
+import type { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
 import { likelySuspect, listParts, restOfRelease, type Suspect } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
@@ -18,7 +18,7 @@ import {
 } from '../actions/safety/effects/field-edits.ts';
 import { getWrittenObject, isEdit } from '../actions/sequence.ts';
 import { findAwsView } from '../evidence/aws/view.ts';
-import { listFields } from '../evidence/changes/fields.ts';
+import { isPosition, isWithin, listFields } from '../evidence/changes/fields.ts';
 import { getField, isInEffect, revertFields } from '../evidence/changes/revert.ts';
 import { toTarget } from '../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
@@ -131,8 +131,8 @@ function isRestoredEdit(write: Write, edit: FieldEdit, release: Suspect): boolea
   return isText && planned.length > 0 && restoresLines(toText(present), toText(planned), toText(old));
 }
 
-const listFieldsAt = (object: KubeObject, prefix: readonly string[]) =>
-  [...listFields(object).values()].filter(({ path }) => prefix.every((key, index) => key === path[index]));
+const listFieldsAt = (object: KubeObject, prefix: FieldPath) =>
+  [...listFields(object).values()].filter(({ path }) => isWithin(path, prefix));
 
 /**
  * Returns the path of what must be restored as a whole: a list whose elements have only positions, or something that
@@ -141,10 +141,10 @@ const listFieldsAt = (object: KubeObject, prefix: readonly string[]) =>
 function findUnit(
   { path, schema }: FieldEdit,
   { present, earlier }: Record<'present' | 'earlier', KubeObject>,
-): string[] {
+): FieldPath {
   const kinds = schema.split('.');
   for (const [index, key] of path.entries()) {
-    if (/^#\d+$/.test(key)) return path.slice(0, index);
+    if (isPosition(key)) return path.slice(0, index);
     const prefix = path.slice(0, index + 1);
     const isInBoth = [present, earlier].every((object) => listFieldsAt(object, prefix).length > 0);
     if (kinds[index] === '*' && !isInBoth) return prefix;

@@ -46,7 +46,7 @@ export function listSafetyLogs(cluster: ClusterState, target: Target, isRevert: 
   const workload = findWorkload({ cluster, target });
   if ('refused' in workload) return [];
   const hasEarlierImage = getRevisions(cluster, workload).earlier.some(({ template }) =>
-    diffTemplates(template, workload.template).some(({ field }) => field === 'image'),
+    diffTemplates(template, workload.template).some(({ path }) => path.at(-1) === 'image'),
   );
   return hasEarlierImage || isRevert ? listMigrationLogs(cluster, workload) : [];
 }

@@ -1,12 +1,16 @@
 import { hash } from 'node:crypto';
+import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
+import { isContainer, type Json } from '../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { diffWhole } from '../../platform/common/diff.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import { memoizeByObject } from '../state/list-cache.ts';
 import { asRecord } from '../state/parse.ts';
 
-/** A string, number or boolean in an object. */
+/** A string, number, boolean, empty map or empty list in an object. */
 export interface Field {
-  /** The keys from the root. A list element is identified by its `name` if that is its own, or else as `#INDEX`. */
-  path: string[];
+  /** A list element is selected by its `name` if that is its own, or else by its position. */
+  path: FieldPath;
   /**
    * The path with `*` for each list element and each key that a user chose, such as `spec.ports.*.name`. A rule about
    * a kind of field matches this, because a name in the path can imitate any field.
@@ -14,6 +18,8 @@ export interface Field {
   schema: string;
   /** What the value is called: its variable, its flag or its key. */
   name: string;
+  value: Json;
+  /** The value as text. An empty map or list has none. */
   text: string;
 }
 
@@ -21,28 +27,59 @@ export interface Field {
 const userMap =
   /(?:^|\.)(?:data|binaryData|labels|annotations|selector|matchLabels|nodeSelector|volumeAttributes|options|parameters)$/;
 
-/** No two paths have the same ID, so one field cannot hide another. */
-const toFieldId = (path: readonly string[]): string =>
-  path.map((key) => (/[."]/.test(key) ? JSON.stringify(key) : key)).join('.');
+/** Stands for the key of a list element that is selected by its position. */
+const positionKey = '#';
 
-/** Lists the fields that users set, by their ID. An empty map or list is a field without text. */
+/** Whether a part of a path selects a list element that has no name of its own. */
+export const isPosition = (part: FieldPath[number]): boolean => typeof part !== 'string' && part.key === positionKey;
+
+/** Whether a path is that of another field, or leads into it. */
+export const isWithin = (path: FieldPath, parent: FieldPath): boolean =>
+  parent.every((part, index) => isJsonEqual(part, path[index]));
+
+/** Lists the parts of a path as text. A list element is its name, or else `#INDEX`. */
+export const listKeys = (path: FieldPath): string[] =>
+  path.map((part) => (typeof part === 'string' ? part : `${isPosition(part) ? '#' : ''}${part.value}`));
+
+/** Joins a path with dots, as in `containers.app.args.0`. Unlike an ID, the result can stand for several fields. */
+export const joinPath = (path: FieldPath): string =>
+  path.map((part) => (typeof part === 'string' ? part : part.value)).join('.');
+
+/** Returns the ID of a field. No two paths have the same ID, so one field cannot hide another. */
+export const toFieldId = (path: FieldPath): string =>
+  listKeys(path)
+    .map((key) => (/[."]/.test(key) ? JSON.stringify(key) : key))
+    .join('.');
+
+/** Lists the fields that users set, by their ID. */
 export const listFields = (object: KubeObject | undefined): ReadonlyMap<string, Field> =>
   object === undefined ? new Map() : collectFields(object);
 
 /** Each plan for an object, and each check of a plan, compares with the same fields. */
-const collectFields = memoizeByObject((object: KubeObject): Map<string, Field> => {
+const collectFields = memoizeByObject((object: KubeObject) => {
+  const { apiVersion: _version, kind: _kind, status: _status, metadata, ...body } = object;
+  return listValues({ ...body, metadata: { labels: metadata.labels, annotations: metadata.annotations } });
+});
+
+/** Lists all fields of any part of an object, by their ID. */
+export const listValues = (root: unknown): ReadonlyMap<string, Field> =>
+  isContainer(root) ? collectValues(root) : new Map();
+
+const collectValues = memoizeByObject((root: object): Map<string, Field> => {
   const fields = new Map<string, Field>();
-  function visit(value: unknown, path: string[], schema: string, name: string): void {
+  function visit(value: unknown, path: FieldPath, schema: string, name: string): void {
     if (value === undefined || value === null) return;
     if (typeof value !== 'object' || Object.keys(value).length === 0) {
-      fields.set(toFieldId(path), { path, schema, name, text: typeof value === 'object' ? '' : String(value) });
+      const text = typeof value === 'object' ? '' : String(value);
+      fields.set(toFieldId(path), { path, schema, name, value: value as Json, text });
     } else if (Array.isArray(value)) {
       const seen = new Set<unknown>();
       for (const [index, item] of value.entries()) {
         const id = asRecord(item).name;
         const flag = /^-[\w-]+$/.test(value[index - 1]) ? value[index - 1] : name;
         const isOwnName = typeof id === 'string' && !id.startsWith('#') && !seen.has(id);
-        visit(item, [...path, isOwnName ? id : `#${index}`], `${schema}.*`, flag);
+        const element = isOwnName ? { key: 'name', value: id } : { key: positionKey, value: index };
+        visit(item, [...path, element], `${schema}.*`, flag);
         seen.add(id);
       }
     } else {
@@ -53,13 +90,20 @@ const collectFields = memoizeByObject((object: KubeObject): Map<string, Field> =
       }
     }
   }
-  const { apiVersion: _version, kind: _kind, status: _status, metadata, ...body } = object;
-  visit({ ...body, metadata: { labels: metadata.labels, annotations: metadata.annotations } }, [], '', '');
+  visit(root, [], '', '');
   return fields;
 });
 
-/** A field that is changed, added or removed. */
-export interface ChangedField extends Omit<Field, 'text'> {
+/** Lists the single values that differ, however a patch has grouped them. */
+export function listValueChanges(before: unknown, after: unknown): FieldDiff[] {
+  const [old, updated] = [listValues(before), listValues(after)];
+  return [...new Map([...old, ...updated])].flatMap(([id, { path }]) =>
+    diffWhole(old.get(id)?.value, updated.get(id)?.value, path),
+  );
+}
+
+/** The difference of a single field, with its values as text. */
+export interface ChangedField extends FieldDiff, Pick<Field, 'schema' | 'name'> {
   id: string;
   before: string | undefined;
   after: string | undefined;
@@ -77,7 +121,7 @@ export function listChangedFields(object: KubeObject | undefined, result: KubeOb
 /** Lists the keys and values of an object. List positions are left out, because removing an element moves the others. */
 function listContent(object: KubeObject | undefined): Set<string> {
   const items = [...listFields(object).values()].flatMap(({ path, text }) => {
-    const keys = path.map((key) => (/^#\d+$/.test(key) ? '#' : key));
+    const keys = listKeys(path).map((key) => (/^#\d+$/.test(key) ? '#' : key));
     const parents = keys.map((_, depth) => toFieldId(keys.slice(0, depth + 1)));
     return text === '' ? parents : [...parents, JSON.stringify([keys, text])];
   });

@@ -3,6 +3,7 @@
 import { changeCause } from '../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import { isDerived, isRestored, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { isWithin, listKeys } from '../../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { PlanEffect } from '../effect.ts';
 import type { Effect } from './effects.ts';
@@ -59,10 +60,8 @@ export function isReleaseMetadata(
 /** The name of a list's item is part of the path of its other fields. */
 export const isImplied = (edit: FieldEdit, effects: readonly Effect[]): boolean =>
   edit.schema.endsWith('.*.name') &&
-  edit.path.at(-2) === (edit.before ?? edit.after) &&
-  effects.some(
-    ({ field }) => field && field !== edit && edit.path.slice(0, -1).every((key, index) => key === field.path[index]),
-  );
+  listKeys(edit.path).at(-2) === (edit.before ?? edit.after) &&
+  effects.some(({ field }) => field && field !== edit && isWithin(field.path, edit.path.slice(0, -1)));
 
 const nameField = ({ id, settings: [setting] }: Pick<FieldEdit, 'id' | 'settings'>): string =>
   escapeHidden(setting ?? id.replace(/^spec\.(?:(?:jobTemplate\.spec\.)?template\.spec\.)?/, ''));

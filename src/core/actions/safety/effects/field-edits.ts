@@ -2,7 +2,13 @@
 
 import { diffArrays } from 'diff';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type ChangedField, type Field, listChangedFields, listFields } from '../../../evidence/changes/fields.ts';
+import {
+  type ChangedField,
+  type Field,
+  listChangedFields,
+  listFields,
+  listKeys,
+} from '../../../evidence/changes/fields.ts';
 import { restartAnnotations } from '../../restart.ts';
 import { diffSettings, readConfigMapSettings } from '../settings.ts';
 import { splitTokens, type Token } from './tokens.ts';
@@ -44,7 +50,7 @@ function listReorderings({ before, after }: ObjectVersions): ChangedField[] {
   const groupNames = (object: KubeObject | undefined) =>
     Map.groupBy(
       [...listFields(object).values()].filter(({ schema }) => /\.(?:initContainers|env)\.\*\.name$/.test(schema)),
-      ({ path }) => path.slice(0, -2).join('.'),
+      ({ path }) => listKeys(path.slice(0, -2)).join('.'),
     );
   const listShared = (fields: Field[], others: Field[]) =>
     fields.map(({ text }) => text).filter((name) => others.some(({ text }) => text === name));

@@ -1,7 +1,8 @@
 // Quotes an edit for its approver, without the secrets that the resource holds.
 import { join } from 'shlex';
+import type { FieldPath } from '../../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type Field, listFields } from '../../../evidence/changes/fields.ts';
+import { type Field, listFields, listKeys } from '../../../evidence/changes/fields.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { createPseudonymizer } from '../../../platform/common/evidence-redactor.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
@@ -101,7 +102,7 @@ export function quoteCommand(
     after: formatCommand(after, isRestore ? listTexts(masked.after) : after.words.map(masked.maskAuthored)),
   };
   const change = quoteLines(shown, masked.hidesNewValue);
-  return change === undefined ? undefined : { owner: owner.join('.'), change };
+  return change === undefined ? undefined : { owner: listKeys(owner).join('.'), change };
 }
 
 /** Whether a field is an element of the `command` or `args` of a container, a probe or a lifecycle hook. */
@@ -114,7 +115,7 @@ interface CommandLine {
   usesEntrypoint: boolean;
 }
 
-function listCommandWords(fields: ReadonlyMap<string, Field>, owner: readonly string[]): CommandLine {
+function listCommandWords(fields: ReadonlyMap<string, Field>, owner: FieldPath): CommandLine {
   const own = [...fields.values()].filter(
     (field) => isCommandWord(field) && isJsonEqual(field.path.slice(0, -2), owner),
   );

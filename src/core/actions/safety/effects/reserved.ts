@@ -4,7 +4,7 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
-import { listFields } from '../../../evidence/changes/fields.ts';
+import { listFields, listKeys } from '../../../evidence/changes/fields.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { listReferences } from '../../consumers.ts';
 import { listKnown } from '../../edit.ts';
@@ -138,7 +138,7 @@ function listCommandVariables(workload: KubeObject, configMaps: readonly KubeObj
       const { schema, path, text } = field;
       if (schema.endsWith('.env.*.value') && field.name === name)
         for (const inner of listExpanded(text)) names.add(inner);
-      if (schema.endsWith('.configMapKeyRef.key') && path.at(-4) === name) names.add(text);
+      if (schema.endsWith('.configMapKeyRef.key') && listKeys(path).at(-4) === name) names.add(text);
       if (schema.endsWith('.envFrom.*.prefix') && name.startsWith(text)) names.add(name.slice(text.length));
     }
   return [...names];

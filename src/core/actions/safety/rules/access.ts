@@ -1,7 +1,9 @@
 // Changes that widen access. Even a revert or a rule's fix that does so is confirmed, because it may reopen a hole.
 
+import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { joinPath, listValueChanges, listValues } from '../../../evidence/changes/fields.ts';
 import { getField } from '../../../evidence/changes/revert.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../../evidence/finding.ts';
@@ -12,7 +14,6 @@ import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
-import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
 import { adviseAgainst, confirm, confirmDanger, doubt, type Objection, type SafetyRule } from '../rule.ts';
 import type { SettingChange } from '../settings.ts';
 
@@ -24,10 +25,10 @@ interface Widening {
 const certainly = (clause: string): Widening[] => [{ clause, isCertain: true }];
 const possibly = (clause: string): Widening[] => [{ clause, isCertain: false }];
 
-type Test = (change: ValueChange) => boolean;
+type Test = (change: FieldDiff) => boolean;
 const always: Test = () => true;
-const isSet: Test = ({ after }) => after !== undefined && after !== false && after !== '{}';
-const wasSet: Test = ({ before }) => before !== undefined && before !== false && before !== '{}';
+const isSet: Test = ({ after }) => after !== undefined && after !== false && !isJsonEqual(after, {});
+const wasSet: Test = ({ before }) => before !== undefined && before !== false && !isJsonEqual(before, {});
 const isNotFalse: Test = ({ after }) => after !== false;
 
 const secretReference = /\.(?:secretKeyRef\.name|secretRef\.name|secret\.(?:secretName|name))$/;
@@ -110,15 +111,16 @@ function describeOpenedSetting({ name, before, after }: SettingChange): Widening
 }
 
 const listHosts = ({ spec }: KubeObject): unknown[] =>
-  [...flattenValues(spec)]
-    .filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path))
-    .map(([, value]) => value);
+  [...listValues(spec).values()]
+    .filter(({ path }) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(joinPath(path)))
+    .map(({ text }) => text);
 
 /** Lists what a change to an object allows that is not allowed now, as clauses. */
 function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
   const label = `${after.kind} ${after.metadata.name}`;
   const changes = listValueChanges(before, after);
-  const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
+  const has = (field: RegExp, test = always) =>
+    changes.some((change) => field.test(joinPath(change.path)) && test(change));
   switch (after.kind) {
     case 'NetworkPolicy':
       return allowsMore(asRecord(before.spec), asRecord(after.spec))
@@ -157,11 +159,12 @@ function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
     default: {
       const [old, template] = [before, after].map((object) => getField(object, getTemplatePath(object.kind)));
       return listValueChanges(old, template).flatMap((change) => {
+        const path = joinPath(change.path);
         // Another key of a Secret, or another variable for it, is no new access.
-        if (secretReference.test(change.path) && usesSecret(old, change.after)) return [];
-        const [, effect, widens] = podFields.find(([field]) => field.test(change.path)) ?? [];
+        if (secretReference.test(path) && usesSecret(old, change.after)) return [];
+        const [, effect, widens] = podFields.find(([field]) => field.test(path)) ?? [];
         // Another ServiceAccount or Secret may give less access than the present one.
-        const isOtherIdentity = change.path === 'spec.serviceAccountName' || secretReference.test(change.path);
+        const isOtherIdentity = path === 'spec.serviceAccountName' || secretReference.test(path);
         return widens?.(change) ? (isOtherIdentity ? possibly : certainly)(`the pods of ${label} ${effect}`) : [];
       });
     }
@@ -169,7 +172,7 @@ function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
 }
 
 const usesSecret = (template: unknown, name: unknown): boolean =>
-  [...flattenValues(template)].some(([path, value]) => secretReference.test(path) && value === name);
+  [...listValues(template).values()].some(({ path, value }) => secretReference.test(joinPath(path)) && value === name);
 
 /** A policy allows nothing new only if it isolates the same pods in the same directions, and gains no rule. */
 function allowsMore(before: Record<string, unknown>, after: Record<string, unknown>): boolean {

@@ -5,6 +5,7 @@ import { formatResource } from '../../../../contracts/common/resource.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
 import { describeSource, isDerived, isRestored } from '../../../../contracts/remediation/value-source.ts';
+import { listKeys } from '../../../evidence/changes/fields.ts';
 import type { PlanEffect } from '../effect.ts';
 import { describeEdit, isImplied, isReleaseMetadata } from '../effects/describe-edit.ts';
 import type { Effect } from '../effects/effects.ts';
@@ -41,7 +42,7 @@ function listReferencedEdits({ cluster, getAfter }: PlanEffect, { field, resourc
 const isSameField = ({ path }: BlamedField, field: FieldEdit): boolean => {
   // The settings of an AWS resource are compared as the `spec` of an object.
   const keys = path[0] !== 'spec' && field.path[0] === 'spec' ? field.path.slice(1) : field.path;
-  return keys.every((key, index) => {
+  return listKeys(keys).every((key, index) => {
     const part = path[index] ?? key;
     return typeof part === 'string' ? part === key : String(part.value) === key || key.startsWith('#');
   });

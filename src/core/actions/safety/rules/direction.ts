@@ -1,9 +1,11 @@
 // Values that move away from what the symptom needs.
+
+import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { joinPath, listValueChanges } from '../../../evidence/changes/fields.ts';
 import { getRecentTermination, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { ObjectChange, PlanEffect, WorkloadChange } from '../effect.ts';
-import { listValueChanges, type ValueChange } from '../fields.ts';
 import { listCurrentPods } from '../revisions.ts';
 import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
 
@@ -50,7 +52,7 @@ const needs: { causes: string[]; symptom: string; field: RegExp; needsLess?: tru
 ];
 
 /** Returns 1 for a value that rises and -1 for one that falls. Otherwise, or if a side is not a number, returns 0. */
-function compare({ before, after }: Omit<ValueChange, 'path'>): number {
+function compare({ before, after }: Omit<FieldDiff, 'path'>): number {
   const [old, updated] = [parseQuantity(before), parseQuantity(after)];
   return old === undefined || updated === undefined ? 0 : Math.sign(Number(updated - old));
 }
@@ -68,7 +70,7 @@ const heapOptions: typeof runtimeHeapOptions = [
 ];
 
 /** Lists the changed heap sizes as quantities. The last occurrence of an option counts, as it does for the JVM. */
-const listHeapChanges = ({ containers }: Pick<WorkloadChange, 'containers'>, options = heapOptions): ValueChange[] =>
+const listHeapChanges = ({ containers }: Pick<WorkloadChange, 'containers'>, options = heapOptions): FieldDiff[] =>
   containers.flatMap(({ after: container, changedSettings }) =>
     options.map(([option, defaultUnit]) => {
       const [before, after] = (['before', 'after'] as const).map((side) => {
@@ -79,7 +81,7 @@ const listHeapChanges = ({ containers }: Pick<WorkloadChange, 'containers'>, opt
         const suffix = (unit || defaultUnit).toUpperCase();
         return amount && `${amount}${suffix && `${suffix}i`}`;
       });
-      return { path: `containers.${container.name}.maxHeap`, before, after };
+      return { path: ['containers', { key: 'name', value: container.name }, 'maxHeap'], before, after };
     }),
   );
 
@@ -92,15 +94,15 @@ function checkAgainstFindings({ plan, findings, workloads }: PlanEffect, { befor
     .flatMap((change) => listHeapChanges(change));
   const changes = [...listValueChanges(before, after), ...heaps];
   // Another image may need less than the one that shows the symptom.
-  const objectTo = changes.some(({ path }) => path.endsWith('.image')) ? warn : adviseAgainst;
+  const objectTo = changes.some(({ path }) => path.at(-1) === 'image') ? warn : adviseAgainst;
   return needs
     .filter((need) => [plan.pattern, ...causes].some((cause) => need.causes.includes(cause)))
     .flatMap(({ symptom, field, needsLess }) => {
-      const moved = changes.filter(({ path }) => field.test(path));
+      const moved = changes.filter(({ path }) => field.test(joinPath(path)));
       const wanted = needsLess ? -1 : 1;
       const wrong = moved.find((change) => compare(change) === -wanted);
       if (wrong === undefined) return [];
-      const name = wrong.path.replace(/^.*[cC]ontainers\.|^spec\./, '');
+      const name = joinPath(wrong.path).replace(/^.*[cC]ontainers\.|^spec\./, '');
       return (moved.some((change) => compare(change) === wanted) ? warn : objectTo)(
         `${before.kind} ${before.metadata.name} ${symptom}, and the change ${needsLess ? 'raises' : 'lowers'} ${name} from ${wrong.before} to ${wrong.after}`,
       );

@@ -2,18 +2,18 @@
 
 import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { joinPath, listValueChanges } from '../../../evidence/changes/fields.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
 import { type FilterFailure, filterNodes } from '../../../evidence/cluster/scheduling/filters.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
-import { diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { diffTemplates, isOneOf } from '../../../evidence/cluster/workloads/template-diff.ts';
 import { toObjectKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { listKnown } from '../../edit.ts';
 import { listItems } from '../../workloads/workload.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { listValueChanges } from '../fields.ts';
 import { adviseAgainst, refuse, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 
 /** Lists the objects of a kind in a workload's namespace, as they are after the plan. */
@@ -34,11 +34,11 @@ const limitRange: SafetyRule = {
           .filter(({ type }) => type === 'Container')
           .flatMap(({ min, max }) =>
             values.flatMap(({ path, after, container }) => {
-              const resource = path.replace(/^\w+\./, '');
+              const resource = joinPath(path.slice(1));
               const [amount, low, high] = [after, asRecord(min)[resource], asRecord(max)[resource]].map(parseQuantity);
               if (amount === undefined || (amount >= (low ?? amount) && amount <= (high ?? amount))) return [];
               return refuse(
-                `LimitRange ${metadata.name} does not allow ${after} for ${path} of container ${container}`,
+                `LimitRange ${metadata.name} does not allow ${after} for ${joinPath(path)} of container ${container}`,
               );
             }),
           ),
@@ -109,7 +109,7 @@ const nodeFit: SafetyRule = {
     workloads.flatMap((change) => {
       const { name, before, after, restored } = change;
       const fields = diffTemplates(before.spec.template, after.spec.template);
-      if (restored?.availability === 'now' || !fields.some(({ field }) => placementFields.includes(field))) return [];
+      if (restored?.availability === 'now' || !fields.some((field) => isOneOf(field, placementFields))) return [];
       const room = findRoom(cluster, change, after);
       if (room === 'now') return [];
       if (room === 'unknown') return reportUnchecked(`whether a node accepts the new pods of ${name} is not known`);

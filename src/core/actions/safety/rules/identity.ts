@@ -2,9 +2,9 @@
 
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { listValues } from '../../../evidence/changes/fields.ts';
 import { findOtherOwner, type Identity, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { flattenValues } from '../fields.ts';
 import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 /** Another tag of an image, or another key of a Secret, is the same identity. */
@@ -12,7 +12,9 @@ const formatIdentity = ({ kind, name }: Identity): string =>
   kind === 'image' ? `image repository ${getRepository(name)}` : `${kind} ${name}`;
 
 const listUsers = ({ spec }: PodTemplate): unknown[] =>
-  [...flattenValues(spec)].filter(([path]) => path.endsWith('securityContext.runAsUser')).map(([, user]) => user);
+  [...listValues(spec).values()]
+    .filter(({ schema }) => schema.endsWith('securityContext.runAsUser'))
+    .map(({ value }) => value);
 
 function checkWorkload({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
   const { name, workload, after, current, earlier, pods } = change;

@@ -3,6 +3,7 @@
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { joinPath, listValueChanges, listValues, toFieldId } from '../../../evidence/changes/fields.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import {
   findVerticalAutoscaler,
@@ -10,10 +11,10 @@ import {
 } from '../../../evidence/cluster/pods/vertical-autoscaler.ts';
 import { findProbableManager, findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import { toTarget } from '../../../evidence/finding.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import { findAutoscaler } from '../../workloads/rollouts.ts';
 import { isPodOf } from '../../workloads/workload.ts';
 import { findObject, type ObjectChange, type WorkloadChange } from '../effect.ts';
-import { flattenValues, listValueChanges } from '../fields.ts';
 import { doubt, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** Controllers do not set a restart's annotation, a pause, a Job's suspension or a node's cordon, so they leave them alone. */
@@ -21,8 +22,8 @@ const changesDesiredState = ({ before, after }: ObjectChange): boolean =>
   before.kind !== 'Node' &&
   listValueChanges(before, after).some(
     ({ path }) =>
-      !(before.kind === 'Job' && path === 'spec.suspend') &&
-      !/^spec\.paused$|\.annotations$|kubernetes\.io\/restartedAt$/.test(path),
+      !(before.kind === 'Job' && joinPath(path) === 'spec.suspend') &&
+      !/^spec\.paused$|\.annotations$|kubernetes\.io\/restartedAt$/.test(joinPath(path)),
   );
 
 const operator: SafetyRule = {
@@ -83,26 +84,26 @@ function listAdmittedPods({ workload, pods, current }: WorkloadChange): Pod[] {
 }
 
 function checkAdmittedContainer(pod: Pod, { before, after }: WorkloadChange['containers'][number]): Objection[] {
-  const running = flattenValues(findContainer(pod, before.name));
+  const running = listValues(findContainer(pod, before.name));
   const changed = listValueChanges(before, after);
   // Defaulting fills in what a template omits, and gives way once the template has a value.
   const overridden = changed.filter(({ path, before: value }) => {
-    const actual = running.get(path);
+    const actual = running.get(toFieldId(path))?.value;
     if (value === undefined || actual === undefined) return false;
-    return path.startsWith('resources.') ? parseQuantity(actual) !== parseQuantity(value) : actual !== value;
+    return path[0] === 'resources' ? parseQuantity(actual) !== parseQuantity(value) : !isJsonEqual(actual, value);
   });
-  const limit = overridden.find(({ path }) => path.startsWith('resources.limits.'));
+  const limit = overridden.find(({ path }) => joinPath(path).startsWith('resources.limits.'));
   const path = (limit ?? overridden[0])?.path;
   if (path === undefined) return [];
-  const field = `${path} of container ${before.name}`;
+  const field = `${joinPath(path)} of container ${before.name}`;
   const isIneffective = limit !== undefined || overridden.length === changed.length;
-  const name = path.startsWith('resources.') ? findVerticalAutoscaler(pod) : undefined;
+  const name = path[0] === 'resources' ? findVerticalAutoscaler(pod) : undefined;
   if (name !== undefined)
     return (isIneffective ? refuse : warn)(
       `VerticalPodAutoscaler ${name} overrides ${field} in new pods: ${verticalAutoscalerAdvice}`,
     );
   // A webhook that redirects images to a mirror keeps the tag.
-  return (isIneffective && path !== 'image' ? doubt : warn)(
+  return (isIneffective && path[0] !== 'image' ? doubt : warn)(
     `${field} differs between the template and its pods, so an admission webhook would probably override the change`,
   );
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { formatAmount, formatMemoryLimit, multiplyQuantity } from '../../../actions/quantities.ts';
@@ -13,7 +14,7 @@ import { findContainer } from '../../../evidence/cluster/configuration/environme
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../../evidence/cluster/pods/resources.ts';
 import type { NodeFilterResult } from '../../../evidence/cluster/scheduling/filters.ts';
-import { diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { diffTemplates, isOneOf } from '../../../evidence/cluster/workloads/template-diff.ts';
 import type { Facts } from '../cause.ts';
 import { askFor, type Fix, type FixSource, type FixValues, findOnly } from '../fix.ts';
 import { rollBack, templateFields } from './rollback.ts';
@@ -80,9 +81,10 @@ export const undoMemoryGrowth: Fix = rollBack('any', {
     const [before = 0n, now = 0n] = [previous, container].map((item) =>
       getAmount(item, { side: 'limits', resource: 'memory' }),
     );
+    const isForContainer = ({ path: [, element] }: FieldDiff) =>
+      typeof element !== 'object' || element.value === container.name;
     const isReleased = diffTemplates(earlier, template).some(
-      (change) =>
-        (change.container ?? container.name) === container.name && templateFields.application.includes(change.field),
+      (change) => isForContainer(change) && isOneOf(change, templateFields.application),
     );
     return before === 0n || before > now || !isReleased;
   },

@@ -4,7 +4,7 @@ import { replaceWord } from '../../../actions/workloads/containers.ts';
 import { getRevisions, listAllContainers } from '../../../actions/workloads/workload.ts';
 import { ageSeconds, findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
-import { describeTemplateChanges, diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { describeTemplateChanges, diffTemplates, isOneOf } from '../../../evidence/cluster/workloads/template-diff.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { Fix, FixContext, FixValues } from '../fix.ts';
 import { onWorkload, type WorkloadContext } from './workloads.ts';
@@ -50,9 +50,9 @@ function proposeRollback<F>(
   const { template, lastGood, pods } = context;
   if (lastGood === undefined || hasSameFault?.(context, lastGood.template)) return undefined;
   const changed = diffTemplates(lastGood.template, template);
-  const related = changed.filter(({ field }) => fields === 'any' || fields.includes(field));
+  const related = changed.filter((field) => fields === 'any' || isOneOf(field, fields));
   // Most releases change the application's own fields, so only another field is a reason by itself.
-  const isSpecific = fields !== 'any' && related.some(({ field }) => !templateFields.application.includes(field));
+  const isSpecific = fields !== 'any' && related.some((field) => !isOneOf(field, templateFields.application));
   if (!isLinkedToRollout(context, lastGood, isSpecific)) return undefined;
   // If only the new pods fail, that justifies undoing the rollout, whichever fields changed.
   const isStuck = lastGood.availability === 'now' && !pods.every(isReady);

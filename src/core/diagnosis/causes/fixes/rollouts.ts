@@ -5,7 +5,7 @@ import { findAutoscaler } from '../../../actions/workloads/rollouts.ts';
 import { listItems, type Workload } from '../../../actions/workloads/workload.ts';
 import { isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findScaleToZeroEvent } from '../../../evidence/cluster/workloads/scaling.ts';
-import { diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { diffTemplates, isOneOf } from '../../../evidence/cluster/workloads/template-diff.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
@@ -82,7 +82,7 @@ export const avoidSurge: Fix = {
   derive: onWorkload((context) => {
     const { lastGood, template, pods, workload } = context;
     const changed = lastGood === undefined ? [] : diffTemplates(lastGood.template, template);
-    const hasSamePlacement = !changed.some(({ field }) => ['affinity', 'nodeSelector', 'ports'].includes(field));
+    const hasSamePlacement = !changed.some((field) => isOneOf(field, ['affinity', 'nodeSelector', 'ports']));
     const isFull = pods.filter(isReady).length >= (workload.normalized.spec.replicas ?? 1);
     return isWaitingForOldPod(context) && hasSamePlacement && isFull
       ? {

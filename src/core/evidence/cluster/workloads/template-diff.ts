@@ -1,5 +1,7 @@
+import type { FieldDiff, FieldPath } from '../../../../contracts/changes/change.ts';
 import type { Container, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { diffWhole } from '../../../platform/common/diff.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -9,30 +11,28 @@ const listDifferingFields = (before: Fields, after: Fields): string[] =>
     .filter((field) => !isJsonEqual(before[field], after[field]))
     .sort();
 
-/** A field that differs between two pod templates. `container` is unset for pod-level fields. */
-export interface ChangedField {
-  container?: string;
-  field: string;
-}
-
-/** Lists the fields that differ between two pod templates. An added or removed container differs in `name`. */
-export function diffTemplates(previous: PodTemplate, current: PodTemplate): ChangedField[] {
+/**
+ * Lists the top-level fields of the pod and of each container that differ between two templates. Paths start at the pod's
+ * spec, and init containers count as `containers`. An added or removed container differs in all of its fields.
+ */
+export function diffTemplates(previous: PodTemplate, current: PodTemplate): FieldDiff[] {
   const containers = ({ spec }: PodTemplate) => [...(spec.initContainers ?? []), ...spec.containers];
   const [before, after] = [containers(previous), containers(current)];
   const names = [...new Set([...before, ...after].map(({ name }) => name))].sort();
-  const podFields = listDifferingFields(previous.spec, current.spec).filter(
-    (field) => field !== 'containers' && field !== 'initContainers',
-  );
-  return [
-    ...names.flatMap((name) => {
-      const [oldContainer, newContainer] = [before, after].map(
-        (list) => list.find((container) => container.name === name) ?? {},
-      );
-      return listDifferingFields(oldContainer ?? {}, newContainer ?? {}).map((field) => ({ container: name, field }));
-    }),
-    ...podFields.map((field) => ({ field })),
-  ];
+  const inContainers = names.flatMap((name) => {
+    const [old, updated] = [before, after].map((list) => list.find((container) => container.name === name));
+    return diffTopLevel(old ?? {}, updated ?? {}, ['containers', { key: 'name', value: name }]);
+  });
+  const inPod = diffTopLevel(previous.spec, current.spec, []);
+  return [...inContainers, ...inPod.filter((field) => !isOneOf(field, ['containers', 'initContainers']))];
 }
+
+const diffTopLevel = (before: Fields, after: Fields, parent: FieldPath): FieldDiff[] =>
+  listDifferingFields(before, after).flatMap((key) => diffWhole(before[key], after[key], [...parent, key]));
+
+/** Whether a changed field has one of the given names. */
+export const isOneOf = ({ path }: FieldDiff, names: readonly string[]): boolean =>
+  names.some((name) => name === path.at(-1));
 
 /** Briefly describes each change between two pod templates. Never includes environment variable values. */
 export function describeTemplateChanges(before: PodTemplate, after: PodTemplate): string[] {
