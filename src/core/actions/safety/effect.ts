@@ -13,6 +13,13 @@ import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts
 import type { Revision } from '../../evidence/cluster/workloads/revisions.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import {
+  diffSettings,
+  readConfigMapSettings,
+  readSettings,
+  type Setting,
+  type SettingChange,
+} from '../../evidence/settings/settings.ts';
 import { asRecord, parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
@@ -27,7 +34,6 @@ import {
   type Workload,
 } from '../workloads/workload.ts';
 import { type Effect, type EffectivePlan, listEffects, listRemovedPods } from './effects/effects.ts';
-import { diffSettings, readConfigMapSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
 
 /** Something that is wrong in the incident. */
 export interface KnownFault {

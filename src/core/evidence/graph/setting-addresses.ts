@@ -1,12 +1,5 @@
 import { type Address, parseAddresses, parseBareHost } from '../cluster/network/address.ts';
-
-/** A name and value from an environment variable, a flag or a configuration file. */
-export interface Setting {
-  name: string;
-  value: string;
-  /** Identifies the enclosing block in a file. Only settings in the same block are related. */
-  block?: number;
-}
+import type { Entry } from '../settings/syntax.ts';
 
 const addressWords = new Set(
   'host hosts hostname addr addrs address addresses endpoint endpoints url uri server servers broker brokers upstream peer peers'.split(
@@ -40,7 +33,7 @@ function isRemoteAddressName(words: readonly string[]): boolean {
 }
 
 /** Extracts dependency addresses from settings, each paired with the setting that contains it. */
-export function findSettingAddresses<S extends Setting>(settings: readonly S[]): { setting: S; address: Address }[] {
+export function findSettingAddresses<S extends Entry>(settings: readonly S[]): { setting: S; address: Address }[] {
   return settings.flatMap((setting, position) => {
     const { value } = setting;
     const words = splitSettingName(setting.name);
@@ -60,7 +53,7 @@ export function findSettingAddresses<S extends Setting>(settings: readonly S[]):
 }
 
 /** Finds the nearest port setting with the same prefix, such as `DB_PORT` for `DB_HOST`. */
-function findPortSetting(settings: readonly Setting[], position: number, prefix: readonly string[]) {
+function findPortSetting(settings: readonly Entry[], position: number, prefix: readonly string[]) {
   const nearby = settings
     .slice(Math.max(0, position - maxPortDistance), position + maxPortDistance)
     .map((setting, index) => ({

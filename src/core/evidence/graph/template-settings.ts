@@ -1,16 +1,19 @@
+// Prepares settings for the search for addresses: variables are expanded, and scripts and inline mappings are split.
+
 import type { Container, KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
-import { parseConfigFile } from './config-files.ts';
-import type { Setting } from './setting-addresses.ts';
+import { listEnvSources } from '../cluster/configuration/environment.ts';
+import { type ConfigMapLookup, getDataEntries, listMountedConfigMaps, listVariables } from '../settings/sources.ts';
+import { type Entry, parseConfigFile } from '../settings/syntax.ts';
+import { memoizeByObject } from '../state/list-cache.ts';
 
 /** A setting together with where it is defined. */
-export interface LocatedSetting extends Setting {
+export interface LocatedSetting extends Entry {
   /** The ConfigMap that defines the setting. Undefined if it is in the pod template. */
   configMap: KubeObject | undefined;
   /** For example `env CART_ADDR`, `args` or `key nginx.conf`. */
   location: string;
   container: string | undefined;
 }
-type ConfigMapLookup = (name: string) => KubeObject | undefined;
 
 /** Lists a pod template's settings, grouped by source: environment, arguments and mounted ConfigMap files. */
 export function listTemplateSettings(
@@ -37,7 +40,7 @@ function getContainerSettings(
   if (cached !== undefined) return cached;
   const settings = readContainerSettings(container, namespace, getConfigMap);
   const hasReferences =
-    getArray(container, 'envFrom').length > 0 || container.env?.some(({ valueFrom }) => valueFrom !== undefined);
+    listEnvSources(container).length > 0 || container.env?.some(({ valueFrom }) => valueFrom !== undefined);
   if (!hasReferences) containerCache.set(container, settings);
   return settings;
 }
@@ -49,27 +52,16 @@ function readContainerSettings(
 ): LocatedSetting[][] {
   const values = new Map<string, string>();
   const variables: LocatedSetting[] = [];
-  const add = (name: string, value: string, configMap?: KubeObject, key = name) => {
+  for (const { name, value, from, isNamespace } of listVariables(container, getConfigMap)) {
+    if (isNamespace) values.set(name, namespace ?? '');
+    if (value === undefined) continue;
     const text = expandVariables(value, values);
     values.set(name, text);
-    const location = configMap === undefined ? `env ${name}` : `key ${key}`;
-    variables.push({ name, value: text, configMap, location, container: container.name });
-  };
-  for (const from of getArray(container, 'envFrom')) {
-    const object = getConfigMap(getString(from, 'configMapRef', 'name') ?? '');
-    for (const [key, value] of getDataEntries(object))
-      add(`${getString(from, 'prefix') ?? ''}${key}`, value, object, key);
-  }
-  for (const { name, value, valueFrom } of container.env ?? []) {
-    const key = getString(valueFrom, 'configMapKeyRef', 'key');
-    const object = getConfigMap(getString(valueFrom, 'configMapKeyRef', 'name') ?? '');
-    const referencedValue = key === undefined ? undefined : getDataEntries(object).find(([item]) => item === key)?.[1];
-    if (value !== undefined) add(name, value);
-    else if (referencedValue !== undefined) add(name, referencedValue, object, key);
-    else if (getString(valueFrom, 'fieldRef', 'fieldPath') === 'metadata.namespace') values.set(name, namespace ?? '');
+    const location = from ? `key ${from.key}` : `env ${name}`;
+    variables.push({ name, value: text, configMap: from?.configMap, location, container: container.name });
   }
   const words = [...(container.command ?? []), ...(container.args ?? [])].map((item) => expandVariables(item, values));
-  const toArgument = (setting: Setting): LocatedSetting => ({
+  const toArgument = (setting: Entry): LocatedSetting => ({
     ...setting,
     configMap: undefined,
     location: 'args',
@@ -79,8 +71,8 @@ function readContainerSettings(
 }
 
 /** Parses `--db-host=cart`, `--db-host cart` and inline scripts. */
-function parseArguments(words: readonly string[]): Setting[] {
-  return words.flatMap((word, index): Setting[] => {
+function parseArguments(words: readonly string[]): Entry[] {
+  return words.flatMap((word, index): Entry[] => {
     const [, name = '', value] = /^--?([\w.-]{1,80})(?:=(.{0,2000}))?$/s.exec(word) ?? [];
     const next = words[index + 1] ?? '-';
     if (name !== '')
@@ -93,7 +85,7 @@ function parseArguments(words: readonly string[]): Setting[] {
 }
 
 /** Extracts the address from commands such as `nc -z db 5432`, `pg_isready -h db` and `nslookup db`. */
-function parseWaitCommand(line: string): Setting[] {
+function parseWaitCommand(line: string): Entry[] {
   const portCheck =
     /\b(?:nc|ncat|telnet)[ \t]{1,9}(?:-[\w]{1,9}[ \t]{1,9}(?:\d{1,4}[ \t]{1,9})?){0,6}([\w.-]{1,253})[ \t]{1,9}(\d{2,5})\b/.exec(
       line,
@@ -112,61 +104,14 @@ const expandVariables = (value: string, values: ReadonlyMap<string, string>): st
     ? value.replaceAll(/\$\(([\w.-]{1,200})\)/g, (all, name: string) => values.get(name) ?? all)
     : value;
 
-/** Returns the literal value of a variable: undefined if no container sets it, empty if another object may set it. */
-export function readVariable({ spec: { containers } }: PodTemplate, name: string): string | undefined {
-  const variable = containers.flatMap(({ env }) => env ?? []).find((item) => item.name === name);
-  return (
-    variable?.value ?? (variable || containers.some((item) => getArray(item, 'envFrom').length > 0) ? '' : undefined)
+/** The values of one line form one group, as variables do. Each longer value is a file. */
+const getFileSettings = memoizeByObject((configMap: KubeObject): LocatedSetting[][] => {
+  const locate = (key: string, entry: Entry) => ({ ...entry, configMap, location: `key ${key}`, container: undefined });
+  const { files = [], values = [] } = Object.groupBy(getDataEntries(configMap), ([, text]) =>
+    text.includes('\n') ? 'files' : 'values',
   );
-}
-
-/** Lists the names of the ConfigMaps in a template's volumes. */
-export function listMountedConfigMaps(template: PodTemplate): string[] {
-  const volumes = getArray(template.spec, 'volumes');
-  const sources = volumes.flatMap((volume) => [
-    volume,
-    ...getArray((volume as { projected?: unknown } | null)?.projected, 'sources'),
-  ]);
-  return [...new Set(sources.flatMap((source) => getString(source, 'configMap', 'name') ?? []))];
-}
-
-const fileCache = new WeakMap<KubeObject, LocatedSetting[][]>();
-function getFileSettings(object: KubeObject): LocatedSetting[][] {
-  let settings = fileCache.get(object);
-  if (settings === undefined) {
-    const withLocation =
-      (key: string) =>
-      (setting: Setting): LocatedSetting => ({
-        ...setting,
-        configMap: object,
-        location: `key ${key}`,
-        container: undefined,
-      });
-    const data = getDataEntries(object);
-    const singleLine = data.filter(([, value]) => !value.includes('\n'));
-    const multiline = data.filter(([, value]) => value.includes('\n'));
-    settings = [
-      singleLine.flatMap(([name, value]) => [{ name, value }].map(withLocation(name))),
-      ...multiline.map(([key, value]) => parseConfigFile(value).map(withLocation(key))),
-    ];
-    fileCache.set(object, settings);
-  }
-  return settings;
-}
-
-/** Returns the keys and text values of a ConfigMap. */
-export const getDataEntries = (object: KubeObject | undefined): [string, string][] =>
-  typeof object?.data === 'object' && object.data !== null
-    ? Object.entries(object.data).filter((item): item is [string, string] => typeof item[1] === 'string')
-    : [];
-
-function getString(value: unknown, ...path: readonly string[]): string | undefined {
-  let current: unknown = value;
-  for (const step of path)
-    current = typeof current === 'object' && current !== null ? (current as Record<string, unknown>)[step] : undefined;
-  return typeof current === 'string' ? current : undefined;
-}
-function getArray(value: unknown, name: string): readonly unknown[] {
-  const list = typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined;
-  return Array.isArray(list) ? list : [];
-}
+  return [
+    values.map(([name, value]) => locate(name, { name, value })),
+    ...files.map(([key, text]) => parseConfigFile(text).map((entry) => locate(key, entry))),
+  ];
+});

@@ -9,8 +9,8 @@ import {
   listFields,
   listKeys,
 } from '../../../evidence/changes/fields.ts';
+import { diffSettings, readConfigMapSettings } from '../../../evidence/settings/settings.ts';
 import { restartAnnotations } from '../../restart.ts';
-import { diffSettings, readConfigMapSettings } from '../settings.ts';
 import { splitTokens, type Token } from './tokens.ts';
 
 /** A changed field, with the settings that it holds. */

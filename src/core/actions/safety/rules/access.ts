@@ -8,6 +8,7 @@ import { getField } from '../../../evidence/changes/revert.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
+import type { SettingChange } from '../../../evidence/settings/settings.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
@@ -15,7 +16,6 @@ import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
 import { adviseAgainst, confirm, confirmDanger, doubt, type Objection, type SafetyRule } from '../rule.ts';
-import type { SettingChange } from '../settings.ts';
 
 /** What a change allows, as a clause. It is a known danger only if a protection certainly ends. */
 interface Widening {

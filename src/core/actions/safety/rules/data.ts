@@ -10,6 +10,7 @@ import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resourc
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
+import { diffSettings, readSettings, type SettingChange } from '../../../evidence/settings/settings.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
@@ -18,7 +19,6 @@ import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '.
 import { hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { adviseAgainst, confirmDanger, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
-import { diffSettings, readSettings, type SettingChange } from '../settings.ts';
 
 /** These paths belong to the node, and each node has its own. */
 const systemPath =

@@ -1,10 +1,10 @@
 // Settings that evidently keep less data. A name only raises the level: any other setting is still not checked.
 
 import parseDuration from 'parse-duration';
+import type { SettingChange } from '../../../evidence/settings/settings.ts';
 import { listChangedSettings } from '../effect.ts';
 import { splitName } from '../effects/tokens.ts';
 import { confirm, confirmDanger, type SafetyRule } from '../rule.ts';
-import type { SettingChange } from '../settings.ts';
 
 // The words in the name of a setting that show what it does.
 const keptAmount = /\b(?:retention|retain|keep(?! ?alive)|purge|prune|history|backups)\b/;

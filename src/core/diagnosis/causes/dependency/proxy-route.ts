@@ -7,7 +7,7 @@ import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/c
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { listConfigMapCallers } from '../../../evidence/graph/edges.ts';
-import { getDataEntries, listMountedConfigMaps, readVariable } from '../../../evidence/graph/template-settings.ts';
+import { getDataEntries, listMountedConfigMaps, readVariable } from '../../../evidence/settings/sources.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { findSubject } from '../fixes/objects.ts';

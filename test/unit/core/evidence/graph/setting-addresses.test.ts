@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseAddresses } from '../../../../../src/core/evidence/cluster/network/address.ts';
-import { parseConfigFile } from '../../../../../src/core/evidence/graph/config-files.ts';
 import { findSettingAddresses } from '../../../../../src/core/evidence/graph/setting-addresses.ts';
+import { parseConfigFile } from '../../../../../src/core/evidence/settings/syntax.ts';
 
 const formatAddress = ({ host, port }: { host: string; port?: number }) =>
   port === undefined ? host : `${host}:${port}`;
