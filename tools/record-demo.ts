@@ -38,6 +38,7 @@ function createRecorder(page: Page, folder: string) {
   }
 
   async function click(target: Locator): Promise<void> {
+    await target.scrollIntoViewIfNeeded();
     await pointAt(target, 1.2);
     await target.click();
     await page.mouse.move(0, 0);

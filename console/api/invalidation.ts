@@ -8,6 +8,7 @@ import { queryKeys } from './queries.ts';
 const approvalEvents: ReadonlySet<string> = new Set<EventName>([
   'approval_requested',
   'decision_made',
+  'comment_added',
   'approval_expired',
   'approval_resolved',
   'plan_withdrawn',

@@ -3,7 +3,6 @@ import type { ReactNode } from 'react';
 import { alwaysNeedsApproval } from '../../src/contracts/remediation/approval-reasons.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { useCurrentUser } from '../app/session.ts';
-import { Section } from '../components/section.tsx';
 import { SettingContent, SettingFormPage } from '../settings/setting-form.tsx';
 import { EarnedAutonomy } from './earned-autonomy.tsx';
 import { Freezes, Windows } from './freezes.tsx';
@@ -34,14 +33,15 @@ export function ApprovalRulesPage(): ReactNode {
           {seesAllProjects && <EarnedAutonomy />}
           <Freezes {...policy} />
           <SettingContent name="workflow">{(workflow) => <Windows {...workflow} />}</SettingContent>
-          <Section title="What always needs approval" description="Whatever you set here, a user must approve if:">
+          <SettingContent name="workflow">{(workflow) => <Quorum {...workflow} />}</SettingContent>
+          <ExpandableSection headerText="What always needs approval">
+            Whatever you set here, a user must approve if:
             <ul>
               {alwaysNeedsApproval.map((reason) => (
                 <li key={reason}>{reason}</li>
               ))}
             </ul>
-          </Section>
-          <SettingContent name="workflow">{(workflow) => <Quorum {...workflow} />}</SettingContent>
+          </ExpandableSection>
           <ExpandableSection headerText="Bands and their flags">
             <Bands {...policy} />
           </ExpandableSection>

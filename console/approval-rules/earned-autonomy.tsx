@@ -24,6 +24,7 @@ export function EarnedAutonomy(): ReactNode {
   return (
     <ResourceTable
       title="Earned autonomy"
+      isOptional
       description="Mendgate suggests it once a fix has proven reliable, and an owner decides. One bad outcome revokes it."
       empty="No fix has earned autonomy yet"
       query={{ data: data?.items, error, refetch }}

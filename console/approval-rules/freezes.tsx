@@ -59,6 +59,7 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
   <SettingList
     form={form}
     title="Change freezes"
+    isOptional
     description="Nothing is approved automatically during a freeze. Mendgate still investigates and plans."
     noun="freeze"
     items={form.document.freezes ?? []}
@@ -80,6 +81,7 @@ export const Windows = (form: SettingForm<'workflow'>): ReactNode => (
   <SettingList
     form={form}
     title="Maintenance windows"
+    isOptional
     description="If there are any, an approved or auto-approved plan waits for the next one. Times are in UTC."
     noun="window"
     items={form.document.windows}

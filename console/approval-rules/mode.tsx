@@ -73,6 +73,7 @@ export function Mode(form: SettingForm<'autonomy'>): ReactNode {
       <SettingList<AutonomySettings['overrides'][number]>
         form={form}
         title="Exceptions to the mode"
+        isOptional
         description="The first match replaces the operating mode."
         noun="exception"
         items={overrides}
@@ -94,6 +95,7 @@ export const AlwaysSafe = (form: SettingForm<'autonomy'>): ReactNode => (
   <SettingList
     form={form}
     title="Always-safe actions"
+    isOptional
     description="They run without approval unless a matching rule always asks."
     noun="always-safe action"
     items={form.document.alwaysSafe}

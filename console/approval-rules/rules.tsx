@@ -14,7 +14,7 @@ import { InlineText } from '../components/untrusted-text.tsx';
 import { FieldSection, type SettingForm } from '../settings/setting-form.tsx';
 import { SettingList } from '../settings/setting-list.tsx';
 import { describeCondition } from '../view-models/conditions.ts';
-import { describeOverruling } from '../view-models/setting-forms.ts';
+import { describeOverruling, explainBand } from '../view-models/setting-forms.ts';
 import { conditionField } from './condition-field.tsx';
 
 const describeBand = ({ bands }: Policy, band: string) =>
@@ -44,7 +44,11 @@ const bandField = (policy: Policy, label: string, initial: string | undefined): 
   label,
   initial,
   required: true,
-  choices: Object.keys(policy.bands).map((value) => ({ value, label: describeBand(policy, value) })),
+  choices: Object.keys(policy.bands).map((value) => ({
+    value,
+    label: describeBand(policy, value),
+    description: explainBand(policy, value),
+  })),
 });
 
 /** Edits the conditions of the policy and their order, and says what overrules them. */

@@ -1,21 +1,19 @@
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { describePlan, getPlanRisk } from '../../src/contracts/remediation/description.ts';
+import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
-import { PlanChanges, PlanFacts } from '../plan/plan-summary.tsx';
-import { RequestNotes } from '../review/request-notes.tsx';
+import { DecisionView } from '../plan/decision-view.tsx';
 import { isBarredAuthor } from '../view-models/approvals.ts';
 
 interface ApprovalPanelProps {
   approvalRequest: ApprovalDetails;
-  /** Leaves out the cause, severity, blocker and earlier attempts, which the incident's summary shows. */
+  /** Leaves out the severity, blocker and earlier attempts, which the incident's summary shows. */
   isInIncident?: boolean;
 }
 
@@ -23,36 +21,29 @@ interface ApprovalPanelProps {
 export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelProps): ReactNode {
   const me = useCurrentUser();
   const { plan, blocker } = approvalRequest;
-  const description = describePlan(approvalRequest);
-  const facts = description.facts.filter(({ label }) => label !== 'Cause' && label !== 'Severity');
-  const { notices } = describePlan({ ...approvalRequest, blocker: undefined, earlierAttempts: undefined });
+  const omitted = isInIncident && { severity: undefined, blocker: undefined, earlierAttempts: undefined };
   const isAuthor = isBarredAuthor(approvalRequest, me.id);
   const hasApproved = approvalRequest.approvals.includes(me.id);
   return (
     <section className={`mg-approval mg-risk mg-risk-${getPlanRisk(plan)}`} aria-label="Pending approval">
-      <SpaceBetween size="s">
-        <PlanFacts
-          plan={plan}
-          description={isInIncident ? { ...description, facts, notices } : description}
-          title={
-            <RouterLink href={`/incidents/${approvalRequest.incident}`} fontSize="heading-m">
-              <InlineText text={plan.title} />
-            </RouterLink>
-          }
-        />
-        <PlanChangedAlert planHash={approvalRequest.planHash} />
-        <RequestNotes approvalRequest={approvalRequest} />
+      <PlanChangedAlert planHash={approvalRequest.planHash} />
+      <DecisionView
+        isWide
+        context={{ ...approvalRequest, ...omitted }}
+        diffLabel="Change to approve"
+        title={
+          <RouterLink href={`/incidents/${approvalRequest.incident}`} fontSize="heading-m">
+            <InlineText text={plan.title} />
+          </RouterLink>
+        }
+      />
+      <div className="mg-stack mg-approval-actions">
         <Box color="text-body-secondary">
-          {approvalRequest.requiredApprovals > 1 &&
-            `${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals${approvalRequest.skipsStep ? ' to skip the step' : ''} · `}
           {approvalRequest.project !== undefined && `${approvalRequest.project} · `}
           code <span className="mg-code">{approvalRequest.code}</span> · opened <Time at={approvalRequest.openedAt} /> ·
           expires <Time at={approvalRequest.expiresAt} />.
           {approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
         </Box>
-      </SpaceBetween>
-      {!plan.inputs && <PlanChanges description={description} diffLabel="Change to approve" />}
-      <div className="mg-stack mg-approval-actions">
         {!canApprove(me) ? (
           <Box color="text-body-secondary">Only approvers and owners can approve or reject plans.</Box>
         ) : (

@@ -12,7 +12,7 @@ import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { PlanSummary } from '../plan/plan-summary.tsx';
+import { DecisionView } from '../plan/decision-view.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -89,7 +89,10 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
         <ul className="mg-plan-list">
           {requests.map((request) => (
             <li key={request.id} className={`mg-risk mg-risk-${getPlanRisk(request.plan)}`}>
-              <PlanSummary context={request} title={<Box variant="h3">{toDisplayLine(request.plan.title, 160)}</Box>} />
+              <DecisionView
+                context={request}
+                title={<Box variant="h3">{toDisplayLine(request.plan.title, 160)}</Box>}
+              />
             </li>
           ))}
         </ul>

@@ -10,15 +10,14 @@ import type { CurrentUser } from '../../src/contracts/api/users.ts';
 import { capitalize } from '../../src/contracts/common/text.ts';
 import { getPlanLabel, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { canApprove } from '../app/session.ts';
-import { EvidenceIncident, Exhibits } from '../components/evidence-lines.tsx';
-import { LlmLabel, Status } from '../components/labels.tsx';
+import { EvidenceIncident } from '../components/evidence-lines.tsx';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
-import { PlanSummary } from '../plan/plan-summary.tsx';
+import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
-import { RequestNotes } from '../review/request-notes.tsx';
 import { SignInButtons } from '../sign-in/sign-in-prompt.tsx';
 import { isBarredAuthor } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
@@ -54,35 +53,24 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
       >
         <SpaceBetween size="s">
           <RequestStatus details={details} />
-          {details.open && (
-            <dl className="mg-facts">
-              <dt>What</dt>
-              <dd>
-                <Message text={overview.what} />
-              </dd>
-              <dt>Why</dt>
-              <dd>
-                <Message text={overview.why} maxLength={1000} /> {overview.isFromLlm && <LlmLabel />}
-                <Exhibits exhibits={overview.evidence} />
-              </dd>
-            </dl>
-          )}
-          <PlanSummary context={approvalRequest} />
-          {finding !== null && finding.affected.length > 0 && (
-            <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
+          {details.open && <Message text={overview.what} />}
+          <DecisionView context={approvalRequest} />
+          {details.open && props.me !== undefined && (
+            // Signing in decides nothing, so only its buttons stay on the screen.
+            <section className={props.me ? undefined : 'mg-action-bar'} aria-label="Decision">
+              <Decision {...props} />
+            </section>
           )}
         </SpaceBetween>
       </Container>
       <Container>
+        {finding !== null && finding.affected.length > 0 && (
+          <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
+        )}
         <EvidenceIncident value={approvalRequest.incident}>
           <PlanDetails {...approvalRequest} />
         </EvidenceIncident>
       </Container>
-      {details.open && props.me !== undefined && (
-        <section className="mg-action-bar" aria-label="Decision">
-          <Decision {...props} />
-        </section>
-      )}
     </SpaceBetween>
   );
 }
@@ -106,15 +94,10 @@ function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
       </Alert>
     );
   return (
-    <SpaceBetween size="s">
-      <Box>
-        Expires <Time at={approvalRequest.expiresAt} />.
-        {approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
-        {approvalRequest.requiredApprovals > 1 &&
-          ` ${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals received.`}
-      </Box>
-      <RequestNotes approvalRequest={approvalRequest} />
-    </SpaceBetween>
+    <Box>
+      Expires <Time at={approvalRequest.expiresAt} />.
+      {approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
+    </Box>
   );
 }
 

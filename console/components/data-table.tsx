@@ -1,4 +1,5 @@
 import Container from '@cloudscape-design/components/container';
+import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import Header from '@cloudscape-design/components/header';
 import Pagination from '@cloudscape-design/components/pagination';
 import TextFilter from '@cloudscape-design/components/text-filter';
@@ -53,6 +54,26 @@ export function TableFrame(props: TableHeading & { notice?: ReactNode; children:
       {notice}
       <Container header={variant === 'h2' && header}>{children}</Container>
     </div>
+  );
+}
+
+/** A frame for a table that most teams leave empty. It is collapsed until it has a row or the user opens it. */
+export function CollapsibleFrame(props: TableHeading & { count: number | undefined; children: ReactNode }): ReactNode {
+  const { title, description, actions, count, children } = props;
+  const [choice, setChoice] = useState<boolean>();
+  const isExpanded = choice ?? count !== 0;
+  return (
+    <ExpandableSection
+      variant="container"
+      headerText={title}
+      headerCounter={count === undefined ? '' : `(${count})`}
+      headerActions={actions}
+      expanded={isExpanded}
+      onChange={({ detail }) => setChoice(detail.expanded)}
+    >
+      <div className="mg-secondary">{description}</div>
+      {children}
+    </ExpandableSection>
   );
 }
 

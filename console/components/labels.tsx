@@ -7,6 +7,7 @@ import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
 import type { ShownRisk } from '../../src/contracts/remediation/description.ts';
+import { type SafetyLevel, safetyLevelLabels } from '../../src/contracts/remediation/safety.ts';
 
 const severityColors = {
   critical: 'severity-critical',
@@ -26,6 +27,11 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
 /** Badge for a plan's risk. Low risk is routine, so it has no color. */
 export const RiskLabel = ({ risk }: { risk: ShownRisk }): ReactNode => (
   <Badge color={risk === 'low' ? 'severity-neutral' : severityColors[risk]}>{risk} risk</Badge>
+);
+const safetyColors = { routine: 'severity-neutral', not_checked: 'severity-low', danger: 'severity-critical' } as const;
+/** Badge for what the safety check knows about a plan. */
+export const SafetyLabel = ({ level }: { level: SafetyLevel }): ReactNode => (
+  <Badge color={safetyColors[level]}>{safetyLevelLabels[level]}</Badge>
 );
 /** Shows a status with its color and icon. `children` replace its name. */
 export const Status = ({ label, children = label.name }: { label: StatusLabel; children?: ReactNode }): ReactNode => (

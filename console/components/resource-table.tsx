@@ -3,7 +3,7 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { toDisplayLine } from '../view-models/text.ts';
-import { Rows, type RowsProps, TableFrame, type TableHeading } from './data-table.tsx';
+import { CollapsibleFrame, Rows, type RowsProps, TableFrame, type TableHeading } from './data-table.tsx';
 import { ErrorAlert, QueryContent, type QueryState } from './section.tsx';
 import { Message } from './untrusted-text.tsx';
 
@@ -25,6 +25,8 @@ interface Props<T> extends Omit<RowsProps<T>, 'items'>, Omit<TableHeading, 'acti
   create?: Dialogs;
   /** The buttons in a row. */
   edit?(item: T): Dialogs;
+  /** Collapses the table while it is empty. It then has no `notice`. */
+  isOptional?: boolean;
   test?: Test | false;
   /** Shown below the rows. */
   children?: ReactNode;
@@ -83,9 +85,11 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
   );
   const hasActions = runTest || query.data?.some((item) => listLabels(edit?.(item)).length > 0);
   const dialog = opened && (opened.item === undefined ? create : edit?.(opened.item))?.[opened.label];
+  const Frame = props.isOptional ? CollapsibleFrame : TableFrame;
   return (
-    <TableFrame
+    <Frame
       {...props}
+      count={query.data?.length}
       notice={!opened && props.notice}
       actions={
         query.data &&
@@ -109,6 +113,6 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
       </QueryContent>
       {props.children}
       {dialog ? dialog(close, test.mutate) : null}
-    </TableFrame>
+    </Frame>
   );
 }

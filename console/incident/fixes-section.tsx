@@ -17,7 +17,7 @@ import { useNowInstant } from '../components/time.tsx';
 import { Message } from '../components/untrusted-text.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
 import { ManualSteps } from '../llm/reasoning.tsx';
-import { PlanSummary } from '../plan/plan-summary.tsx';
+import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraft } from '../runbooks/incident-draft.tsx';
@@ -113,7 +113,7 @@ function PlanItem({ proposal, details }: { proposal: Proposal; details: Incident
       <LazyDetails title="Plan details">
         {() => (
           <div className="mg-stack">
-            <PlanSummary context={proposal} />
+            <DecisionView context={proposal} />
             <PlanDetails {...proposal} />
           </div>
         )}

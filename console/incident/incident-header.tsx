@@ -32,6 +32,10 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const approvals = listPendingApprovals(details, now);
   // The command that shows a plan is of no use above the plan itself.
   const next = approvals.length > 0 ? { ...overview.next, commands: [] } : overview.next;
+  // The diff of the cause adds the fault, so above Approve it would be taken for the plan's diff.
+  const evidence = overview.evidence.map((exhibit) =>
+    exhibit.type === 'change' && approvals.length > 0 ? { ...exhibit, lines: [] } : exhibit,
+  );
   const warnings = details.reasoning?.notes.filter(({ level }) => level === 'warning') ?? [];
   return (
     <Container>
@@ -50,7 +54,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           </span>
           <Links details={details} />
         </div>
-        <Answers overview={{ ...overview, next }} />
+        <Answers overview={{ ...overview, next, evidence }} />
         {incident.review && <TriageReviewCard incident={incident} />}
         {listWaitingPlans(details).map((request) => (
           <WaitingPlanCard key={request.id} details={details} request={request} />
@@ -120,6 +124,11 @@ function Answers({ overview }: { overview: IncidentOverview }): ReactNode {
       )}
       <dt>Why</dt>
       <dd>
+        {overview.correction && (
+          <strong>
+            <InlineText text={overview.correction} />
+          </strong>
+        )}
         <Message text={why} maxLength={1000} />{' '}
         {confidence !== undefined && <span className="mg-secondary">({formatPercent(confidence)} confidence)</span>}{' '}
         {isFromLlm && <LlmLabel />}

@@ -61,6 +61,7 @@ export function DecisionButtons({
         body: {
           ...toDecisionFields(draft.verdict),
           planHash: draft.approvalRequest.planHash,
+          seenComments: draft.approvalRequest.comments?.count ?? 0,
           runAt,
           // The dialog submits an approval only once each change is confirmed.
           ...(draft.verdict === 'approved' && listUnconfirmed(draft.approvalRequest).length > 0 && { confirm: true }),
@@ -81,7 +82,7 @@ export function DecisionButtons({
     },
     onSettled: () => client.invalidateQueries(),
   });
-  const changed = dialog !== undefined && dialog.approvalRequest.planHash !== approvalRequest.planHash;
+  const staleness = dialog && findStaleness(dialog, approvalRequest, decision.error);
   const openDialog = (verdict: Verdict) => {
     decision.reset();
     setDialog({ verdict, approvalRequest, idempotencyKey: crypto.randomUUID() });
@@ -124,8 +125,8 @@ export function DecisionButtons({
             approvalRequest={dialog.approvalRequest}
             verdict={dialog.verdict}
             busy={decision.isPending}
-            blocked={changed || isStale(decision.error)}
-            errorAlert={<DecisionError changed={changed} error={decision.error} />}
+            blocked={staleness !== undefined}
+            errorAlert={(staleness || decision.error) && <DecisionError staleness={staleness} error={decision.error} />}
             onDecide={(reason, runAt) => decision.mutate({ draft: dialog, reason, runAt })}
             onClose={() => setDialog(undefined)}
           />
@@ -135,13 +136,25 @@ export function DecisionButtons({
   );
 }
 
-const isStale = (error: Error | null): boolean => error !== null && toApiError(error).status === 412;
+const newPlan = { header: 'The plan has changed', advice: 'review the new plan' };
+const newComment = { header: 'A teammate has commented', advice: 'read the comment' };
+type Staleness = typeof newPlan | undefined;
 
-function DecisionError({ changed, error }: { changed: boolean; error: Error | null }): ReactNode {
-  if (changed || isStale(error))
+/** Says what has happened since the dialog opened that the user must review first. */
+function findStaleness(draft: DecisionDraft, current: ApprovalDetails, error: Error | null): Staleness {
+  const { planHash, comments } = draft.approvalRequest;
+  if (planHash !== current.planHash) return newPlan;
+  const refusal = error && toApiError(error);
+  if (refusal?.status === 412) return refusal.extra.reason === 'new_comment' ? newComment : newPlan;
+  const isApproval = toDecisionFields(draft.verdict).verdict === 'approved';
+  return isApproval && comments?.count !== current.comments?.count ? newComment : undefined;
+}
+
+function DecisionError({ staleness, error }: { staleness: Staleness; error: Error | null }): ReactNode {
+  if (staleness)
     return (
-      <Alert type="warning" header="The plan has changed">
-        Your decision was not recorded. Close this dialog and review the new plan.
+      <Alert type="warning" header={staleness.header}>
+        Your decision was not recorded. Close this dialog and {staleness.advice}.
       </Alert>
     );
   if (error === null) return null;

@@ -12,14 +12,14 @@ import { type ApprovalDetails, listUnconfirmed } from '../../src/contracts/api/a
 import { parseInstant } from '../../src/contracts/common/time.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
 import { InlineText } from '../components/untrusted-text.tsx';
-import { PlanSummary } from './plan-summary.tsx';
+import { DecisionView } from './decision-view.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
 interface DialogProps {
   approvalRequest: ApprovalDetails;
   verdict: Verdict;
   busy: boolean;
-  /** Disables submission because the plan has changed. */
+  /** Disables submission because the plan has changed, or a teammate has commented. */
   blocked: boolean;
   errorAlert: ReactNode;
   onDecide(reason: string, runAt: string | undefined): void;
@@ -52,28 +52,11 @@ export function DecisionDialog({
     if (!tooLong && !isBadTime && !isUnconfirmed) onDecide(reason.trim(), runAt);
   };
   return (
-    <Modal
-      visible
-      onDismiss={onClose}
-      header={labels.title}
-      closeAriaLabel="Close"
-      footer={
-        <Box float="right">
-          <SpaceBetween direction="horizontal" size="xs">
-            <Button variant="link" onClick={onClose} disabled={busy}>
-              Cancel
-            </Button>
-            <Button variant="primary" onClick={decide} loading={busy} loadingText="Sending" disabled={blocked}>
-              {labels.button}
-            </Button>
-          </SpaceBetween>
-        </Box>
-      }
-    >
+    <Modal visible onDismiss={onClose} header={labels.title} closeAriaLabel="Close" size="x-large">
       <SpaceBetween size="m">
-        {errorAlert}
-        <Box>{labels.description}</Box>
-        <PlanSummary
+        {labels.description && <Box>{labels.description}</Box>}
+        <DecisionView
+          isWide
           context={approvalRequest}
           title={
             <Box variant="h3">
@@ -118,6 +101,16 @@ export function DecisionDialog({
             onChange={setStartTime}
           />
         )}
+        {errorAlert}
+        {/* A modal's footer would stay on the screen, ahead of what the approver has yet to read. */}
+        <div className="mg-dialog-buttons">
+          <Button variant="link" onClick={onClose} disabled={busy}>
+            Cancel
+          </Button>
+          <Button variant="primary" onClick={decide} loading={busy} loadingText="Sending" disabled={blocked}>
+            {labels.button}
+          </Button>
+        </div>
       </SpaceBetween>
     </Modal>
   );

@@ -4,8 +4,7 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { Citation } from '../../src/contracts/knowledge/citation.ts';
-import type { PlanContext } from '../../src/contracts/remediation/description.ts';
+import type { PlanContext } from '../../src/contracts/decision/section.ts';
 import { isIrreversible } from '../../src/contracts/remediation/step.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { Time } from '../components/time.tsx';
@@ -15,18 +14,13 @@ import { DryRunView } from './dry-run-view.tsx';
 
 interface PlanViewProps extends PlanContext {
   planHash: string;
-  citations?: readonly Citation[] | undefined;
   createdAt?: string | undefined;
 }
 
-/** Shows what a plan's summary leaves out: reasoning, evidence, dry run, policy decision and hash. */
+/** Shows what the view of a decision leaves out: evidence, dry run, policy decision and hash. */
 export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], createdAt }: PlanViewProps): ReactNode {
   return (
     <SpaceBetween size="l">
-      <div>
-        <Box variant="h4">Why this fix</Box>
-        <Message text={plan.solution} maxLength={1000} />
-      </div>
       <div>
         <Box variant="h4">Evidence</Box>
         <EvidenceLines evidence={plan.evidence} />

@@ -1,7 +1,6 @@
 import type { ApprovalDetails, DecisionChoice } from '../../src/contracts/api/approvals.ts';
 import { hasVerification } from '../../src/contracts/remediation/description.ts';
 import { skipChoice } from '../../src/contracts/remediation/remediation.ts';
-import { toDisplayLine } from '../view-models/text.ts';
 
 /** An approver's response to an approval request. */
 export type Verdict = Exclude<DecisionChoice, 'need_more_info'>;
@@ -9,7 +8,7 @@ export type Verdict = Exclude<DecisionChoice, 'need_more_info'>;
 interface VerdictLabels {
   title: string;
   button: string;
-  description: string;
+  description?: string;
   success: string;
 }
 
@@ -41,7 +40,6 @@ export function getVerdictLabels({ confirmation, plan }: ApprovalDetails, verdic
   return {
     title: `${label}?`,
     button: label,
-    description: toDisplayLine(confirmation.message, 2000),
     success: 'Answered',
   };
 }

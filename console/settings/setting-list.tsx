@@ -13,6 +13,8 @@ interface Props<T> {
   notice?: ReactNode;
   /** Shown above the fields. */
   note?: ReactNode;
+  /** Collapses the list while it is empty. */
+  isOptional?: boolean;
   noun: string;
   items: readonly T[];
   columns: Columns<T>;

@@ -35,7 +35,16 @@ export function listPendingApprovals(details: IncidentDetails, now: string): App
       const proposal = details.proposals.find((item) => item.id === request.proposal);
       const isPending = (request.status === 'pending' || request.status === 'info_needed') && request.expiresAt > now;
       if (!isPending || proposal === undefined) return [];
-      return [toApprovalDetails(request, proposal, details.incident, details.overview.done, details.operations)];
+      return [
+        toApprovalDetails(
+          request,
+          proposal,
+          details.incident,
+          details.overview.done,
+          details.operations,
+          details.decisions,
+        ),
+      ];
     })
     .toSorted(
       (a, b) => getRiskRank(b.plan.action.risk) - getRiskRank(a.plan.action.risk) || (a.openedAt < b.openedAt ? -1 : 1),

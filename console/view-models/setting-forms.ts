@@ -1,6 +1,7 @@
 import type { ZodNumber } from 'zod';
 import type { AutonomySettings, ResourceMatcher } from '../../src/contracts/learning/settings.ts';
 import type { Policy } from '../../src/contracts/remediation/policy.ts';
+import { isAutomatic } from '../../src/contracts/remediation/policy.ts';
 
 type Override = AutonomySettings['overrides'][number];
 
@@ -39,4 +40,19 @@ export function describeOverruling(policy: Policy, { mode, overrides }: Autonomy
     return 'Approval is required for every plan, which overrules these rules. Change that under Bands and their flags.';
   const places = overrides.filter((item) => item.mode === 'assistant').map(formatMatcher);
   return places.length > 0 ? `Assistant mode overrules these rules for ${places.join(', ')}.` : undefined;
+}
+
+/** Says what a band does besides asking or approving, which tells two bands with the same verdict apart. */
+export function explainBand({ bands }: Pick<Policy, 'bands'>, band: string): string {
+  const explain = (name: string) => {
+    const flags = bands[name];
+    const unattended = flags?.notification_required ? 'Approvers are notified.' : 'Nobody is notified.';
+    if (isAutomatic(flags)) return unattended;
+    return flags?.rollback_required
+      ? 'A plan without a rollback is refused instead of offered.'
+      : 'A plan without a rollback can be offered too.';
+  };
+  const first = Object.keys(bands).find((name) => explain(name) === explain(band));
+  if (first === band || isAutomatic(bands[band])) return explain(band);
+  return `It asks in the same way as ${first}. Use it to tell requests apart in the audit log.`;
 }

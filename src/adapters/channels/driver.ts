@@ -31,6 +31,12 @@ export const timeoutMs = 8000;
 export const isForChat = ({ event, incident }: ChannelMessage): boolean =>
   event !== 'incident_updated' || incident?.mergedInto !== undefined;
 
+/** Divides the facts of a message into those before its change and those after it. */
+export const splitFacts = (facts: ChannelMessage['facts']): Record<'before' | 'after', ChannelMessage['facts']> => ({
+  before: facts.filter(({ followsChange }) => !followsChange),
+  after: facts.filter(({ followsChange }) => followsChange),
+});
+
 /** Parses the URL of a request that contains a secret. Errors do not quote it. */
 export function parseSecureUrl(text: string): URL {
   const url = URL.parse(text);

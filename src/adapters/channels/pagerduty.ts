@@ -1,6 +1,6 @@
 import type { ChannelMessage, ThreadRefs } from '../../contracts/channels/delivery.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type Driver, parseSecureUrl, postJson } from './driver.ts';
+import { type Driver, parseSecureUrl, postJson, splitFacts } from './driver.ts';
 
 type Action = 'trigger' | 'acknowledge' | 'resolve';
 /** A pending decision has its own alert, so that acknowledging it cannot silence a later escalation. */
@@ -30,7 +30,12 @@ function selectActions(
   return topic === 'incident' && incident.isAcknowledged && previous === 'trigger' ? ['acknowledge'] : [];
 }
 
-function renderAlert({ title, at, facts, links, incident }: ChannelMessage) {
+function renderAlert({ title, at, facts, change, links, incident }: ChannelMessage) {
+  const { before, after } = splitFacts(facts);
+  const details = new Map<string, string>();
+  // Two comments can have the same label.
+  for (const { label, value } of [...before, ...(change ? [{ label: 'Change', value: change }] : []), ...after])
+    details.set(label, details.has(label) ? `${details.get(label)}\n${value}` : value);
   return {
     client: 'Mendgate',
     links: links.map(({ label, url }) => ({ href: url, text: label })),
@@ -39,7 +44,7 @@ function renderAlert({ title, at, facts, links, incident }: ChannelMessage) {
       source: incident?.location || 'mendgate',
       severity: severities[incident?.severity ?? 'low'],
       timestamp: at,
-      custom_details: Object.fromEntries(facts.map(({ label, value }) => [label, value])),
+      custom_details: Object.fromEntries(details),
     },
   };
 }

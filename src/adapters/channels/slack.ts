@@ -12,7 +12,7 @@ import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
 import type { SlackRecipient, SlackReply } from '../../contracts/channels/slack.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
-import { DeliveryError, type Driver, isForChat, timeoutMs } from './driver.ts';
+import { DeliveryError, type Driver, isForChat, splitFacts, timeoutMs } from './driver.ts';
 
 const ignore = () => {};
 /** Failures are reported as the channel's status instead. */
@@ -72,11 +72,17 @@ const button = (id: string, label: string, options: Partial<Button>): Button => 
   ...options,
 });
 
+const renderFact = ({ label, value }: ChannelMessage['facts'][number]) => [
+  literal(`\n${label}: `, true),
+  literal(value),
+];
+
 function renderBlocks({ title, facts, change, links, approval, fix }: ChannelMessage): KnownBlock[] {
-  const lines = facts.flatMap(({ label, value }) => [literal(`\n${label}: `, true), literal(value)]);
-  const blocks = [paragraph([literal(title, true), ...lines])];
+  const { before, after } = splitFacts(facts);
+  const blocks = [paragraph([literal(title, true), ...before.flatMap(renderFact)])];
   if (change)
     blocks.push({ type: 'rich_text', elements: [{ type: 'rich_text_preformatted', elements: [literal(change)] }] });
+  if (after.length > 0) blocks.push(paragraph(after.flatMap(renderFact)));
   const decisions = approval?.choices.map(({ verdict, label }) =>
     button(verdict, label, {
       value: `${approval.name} ${approval.planHash}`,

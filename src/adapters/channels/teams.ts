@@ -1,5 +1,5 @@
 import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
-import { type Driver, isForChat, parseSecureUrl, postJson } from './driver.ts';
+import { type Driver, isForChat, parseSecureUrl, postJson, splitFacts } from './driver.ts';
 
 /** Unlike a TextBlock or FactSet, a TextRun is not Markdown. Workflows turns `<at>` into a mention wherever it is. */
 const textRun = (text: string, style: object = {}) => ({
@@ -8,8 +8,11 @@ const textRun = (text: string, style: object = {}) => ({
   ...style,
 });
 const paragraph = (...inlines: object[]) => ({ type: 'RichTextBlock', spacing: 'Small', inlines });
+const renderFact = ({ label, value }: ChannelMessage['facts'][number]) =>
+  paragraph(textRun(`${label}: `, { weight: 'Bolder' }), textRun(value));
 
 function renderCard({ title, facts, change, links, event }: ChannelMessage) {
+  const { before, after } = splitFacts(facts);
   return {
     type: 'AdaptiveCard',
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
@@ -17,8 +20,9 @@ function renderCard({ title, facts, change, links, event }: ChannelMessage) {
     msteams: { width: 'Full' },
     body: [
       paragraph(textRun(title, { weight: 'Bolder', size: 'Medium' })),
-      ...facts.map(({ label, value }) => paragraph(textRun(`${label}: `, { weight: 'Bolder' }), textRun(value))),
+      ...before.map(renderFact),
       ...(change && event !== 'approval_updated' ? [paragraph(textRun(change, { fontType: 'Monospace' }))] : []),
+      ...after.map(renderFact),
     ],
     actions: links.map(({ label, url }) => ({ type: 'Action.OpenUrl', title: label, url })),
   };

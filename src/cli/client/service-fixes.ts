@@ -111,12 +111,17 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   if (request.status === 'info_needed') return `An approver has asked: ${request.question}`;
   if (request.blocker !== undefined) return request.blocker;
   if (request.approvals.length > 0) return needsOthers;
-  // The review showed a container fix in full, but only the name of a runbook.
-  const isReviewed = request.kind === 'plan_approval' && request.plan.runbook === undefined;
+  // The review showed a container fix in full, but only the name of a runbook, and no comments.
+  const isReviewed = request.kind === 'plan_approval' && request.plan.runbook === undefined && !request.comments;
   const verdict = isReviewed ? 'approved' : await useTerminal(ask, request, session);
   if (verdict === undefined)
     return `${request.confirmation?.message ?? "The runbook's steps need your approval."} To answer, run this command again in a terminal.`;
-  const decision = { verdict, planHash: request.planHash, reason: `approved manifest ${hash}` };
+  const decision = {
+    verdict,
+    planHash: request.planHash,
+    seenComments: request.comments?.count ?? 0,
+    reason: `approved manifest ${hash}`,
+  };
   const body = await session.client.call('submit-decision', {
     params: { approvalRequest: request.name },
     body: decision,
@@ -127,7 +132,7 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
 /** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` does not answer a checkpoint. */
 async function ask(request: ApprovalDetails, { yes }: Session): Promise<'approved' | 'rejected' | undefined> {
   const { confirmation } = request;
-  printStderr(`\n${formatPlan(request)}\n${sanitizeLine(confirmation?.message ?? '')}`);
+  printStderr(`\n${formatPlan(request)}`);
   if (yes && request.kind === 'plan_approval') return 'approved';
   if (!process.stdin.isTTY) return undefined;
   printStderr(sanitizeLine(`No means: ${confirmation?.rejected.label ?? 'Reject'}. To decide later, press Ctrl+D.`));

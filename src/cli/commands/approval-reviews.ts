@@ -155,13 +155,23 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
   try {
     const body = await client.call('submit-decision', {
       params: { approvalRequest: request.name },
-      body: { verdict, planHash, confirm: listUnconfirmed(request).length > 0 || undefined },
+      body: {
+        verdict,
+        planHash,
+        seenComments: request.comments?.count ?? 0,
+        confirm: listUnconfirmed(request).length > 0 || undefined,
+      },
     });
     if (body.status === 'pending')
       printStderr(`${body.approvals} of ${body.requiredApprovals} approvals. Waiting for the rest.`);
   } catch (error) {
-    if (!(error instanceof MendgateError) || error.code !== 'Conflict') throw error;
+    if (!(error instanceof MendgateError)) throw error;
+    const hasNewComment = error.extra.reason === 'new_comment';
+    if (error.code !== 'Conflict' && !hasNewComment) throw error;
     printStderr(`Your answer was not recorded: ${error.message}. ${error.hint}`);
+    if (!hasNewComment) return;
+    const current = await client.call('get-approval', { params: { approvalRequest: request.name } });
+    await presentRequest(session, current, shouldPrompt);
   }
 }
 

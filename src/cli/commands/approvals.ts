@@ -8,8 +8,9 @@ import {
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { describeDecision } from '../../contracts/decision/view.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import { describePlan, getPlanRisk } from '../../contracts/remediation/description.ts';
+import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
@@ -39,7 +40,7 @@ interface DecisionOptions {
 const decisionOptions = [
   new Option(
     '--all',
-    'Select all pending plans, except those that need a value, a confirmation or an answer, or have started',
+    'Select all pending plans, except those that need a value, a confirmation or an answer, have comments, or have started',
   ),
   new Option('--reason <text>', 'Reason or question to record in the audit log'),
 ];
@@ -69,7 +70,7 @@ export const approvalsCommand = defineCommand({
             request.code,
             colorize(riskStyle[getPlanRisk(request.plan)] ?? 'reset', getPlanRisk(request.plan)),
             request.severity ?? '-',
-            [describePlan(request).location, request.plan.target.namespace].filter(Boolean).join('/') || '-',
+            [describeDecision(request).location, request.plan.target.namespace].filter(Boolean).join('/') || '-',
             formatAge(request.openedAt, now),
             request.expiresAt.slice(0, 16).replace('T', ' '),
             shortenIncidentId(request.incident),
@@ -232,6 +233,7 @@ async function decide(
       body: {
         verdict,
         planHash: request.planHash,
+        seenComments: request.comments?.count ?? 0,
         reason,
         keepChanges,
         skipStep,

@@ -41,8 +41,8 @@ const optionalSections = [
   'Draft',
 ];
 /** What the overview does not say about a plan. `approvals show` has the rest. */
-const pendingPlanSections = ['Title', 'Warning', 'Note', 'Host', 'Origin', 'Fix', 'Change', 'Steps', 'Diff'];
-const startedPlanSections = ['Title', 'Host', 'Diff'];
+const pendingPlanSections = ['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Fix', 'Change', 'Steps', 'Diff'];
+const startedPlanSections = ['Title', 'Host', 'Diff', 'Team'];
 const maxPageLines = 30;
 
 /** Formats what is broken and where, why, what was done and what to do next. */
@@ -119,7 +119,8 @@ function listCurrentPlanBlocks(details: IncidentDetails, options: FormatOptions)
   if (plan === undefined) return [];
   const hasEnded = remediation?.status === 'ended';
   const isPending = !hasEnded && plan.operations.length === 0;
-  const names = isPending ? pendingPlanSections : startedPlanSections;
+  // With several plans, the overview does not give the reason for this one.
+  const names = [...(isPending ? pendingPlanSections : startedPlanSections), ...(current.length > 1 ? ['Cause'] : [])];
   return [
     { name: 'Title', lines: [''] },
     ...listPlanBlocks(plan.context, options).filter(({ name }) => names.includes(name)),
@@ -127,12 +128,12 @@ function listCurrentPlanBlocks(details: IncidentDetails, options: FormatOptions)
   ];
 }
 
-function findPlan({ incident, proposals, approvalRequests, operations }: IncidentDetails, id: string) {
+function findPlan({ incident, proposals, approvalRequests, operations, decisions }: IncidentDetails, id: string) {
   const proposal = proposals.find((item) => item.id === id);
   if (proposal === undefined) return undefined;
   const request = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return {
-    context: request ? toApprovalDetails(request, proposal, incident, [], operations) : proposal,
+    context: request ? toApprovalDetails(request, proposal, incident, [], operations, decisions) : proposal,
     choices: request && { ...proposal, alternatives: proposal.alternatives ?? [], code: request.code },
     operations: operations.filter((item) => item.proposal === id),
   };

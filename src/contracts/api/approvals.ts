@@ -3,6 +3,7 @@ import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
+import { Comments } from '../incidents/comments.ts';
 import type { Incident } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
@@ -57,6 +58,8 @@ export const DecisionRequest = z
     skipStep: z.boolean().optional(),
     /** With an approval, confirms each item of the plan's `toConfirm`. A plan that has any cannot be approved without it. */
     confirm: z.boolean().optional(),
+    /** The `comments.count` of the request as it was reviewed. An approval is refused if the incident has more. */
+    seenComments: z.int().min(0).optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),
     /** The plan does not start after this time. Defaults to an hour after `runAt`. */
@@ -185,6 +188,10 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   earlierAttempts: z.array(z.string()).optional(),
   /** At an open checkpoint, the end of the latest output of an earlier step, with that step's number. */
   previousOutput: z.strictObject({ step: z.int(), text: z.string() }).optional(),
+  /** The comments on the incident, if it has any. */
+  comments: Comments.optional(),
+  /** The approvals that count, the latest question and any rejection. */
+  votes: z.array(Decision.pick({ by: true, at: true, verdict: true, reason: true })).optional(),
   dryRun: DryRunResult.nullable(),
   policy: PolicyDecision.nullable(),
 });
@@ -200,9 +207,10 @@ nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run resu
 export const toApprovalDetails = (
   request: ApprovalRequestView,
   { cluster, plan, alternatives = [], submission, askedBy, citations, edit, inputError, dryRun, policy }: Proposal,
-  { triage }: Pick<Incident, 'triage'>,
+  { triage, comments }: Pick<Incident, 'triage' | 'comments'>,
   done: string[] = [],
   operations: readonly OperationRecord[] = [],
+  decisions: readonly Decision[] = [],
 ): ApprovalDetails => ({
   ...request,
   name: `${request.incident}.${request.id}`,
@@ -219,9 +227,24 @@ export const toApprovalDetails = (
   // The overview of a plan that has started describes that plan too.
   earlierAttempts: request.kind === 'plan_approval' && done.length > 0 ? done : undefined,
   previousOutput: findPreviousOutput(request, operations),
+  comments,
+  votes: listVotes(request, decisions),
   dryRun: dryRun ?? null,
   policy: policy ?? null,
 });
+
+function listVotes(
+  { id, approvals, question }: ApprovalRequestView,
+  decisions: readonly Decision[],
+): ApprovalDetails['votes'] {
+  const own = decisions.filter((item) => item.approvalRequest === id).sort((a, b) => (a.at < b.at ? -1 : 1));
+  const votes = [
+    ...approvals.map((user) => own.findLast(({ by, verdict }) => by === user && verdict === 'approved')),
+    own.findLast(({ verdict, reason }) => verdict === 'need_more_info' && reason?.trim() === question?.trim()),
+    own.findLast(({ verdict }) => verdict === 'rejected'),
+  ].filter((vote) => vote !== undefined);
+  return votes.length > 0 ? votes.map(({ by, at, verdict, reason }) => ({ by, at, verdict, reason })) : undefined;
+}
 
 /** Keeps the decision on the same screen. The execution has the whole output. */
 const maxOutput = { lines: 20, length: 1600 };
@@ -242,9 +265,9 @@ function findPreviousOutput({ proposal, confirmation, status }: ApprovalRequestV
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
   kind === 'plan_approval' && plan.inputs === undefined && plan.toConfirm === undefined;
 
-/** Whether a request can be decided in bulk. A summary of its plan would not show an approver's open question. */
+/** Whether a request can be decided in bulk. A comment or an open question needs an approver's attention. */
 export const isDecidableInBulk = (request: ApprovalDetails): boolean =>
-  isCompletePlan(request) && request.status !== 'info_needed';
+  isCompletePlan(request) && request.status !== 'info_needed' && request.comments === undefined;
 
 /** Lists what each approver of a request must confirm separately. */
 export const listUnconfirmed = ({ kind, plan }: Pick<ApprovalDetails, 'kind' | 'plan'>): string[] =>

@@ -31,7 +31,7 @@ export const OpenLinkResponse = z.strictObject({
     workload: true,
     openedAt: true,
   }).extend({ severity: z.string().nullable(), category: z.string().nullable() }),
-  overview: IncidentOverview.pick({ what: true, why: true, isFromLlm: true, evidence: true }),
+  overview: IncidentOverview.pick({ what: true }),
   /** The finding with its evidence and affected workloads. */
   finding: Finding.nullable(),
   /** The recipient. Only this user can decide with the link, and only when signed in. */

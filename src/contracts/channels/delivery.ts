@@ -62,7 +62,8 @@ export interface ChannelMessage {
   at: Instant;
   isFollowUp: boolean;
   title: string;
-  facts: { label: string; value: string }[];
+  /** In the order in which they are shown. Those with `followsChange` come after `change`. */
+  facts: { label: string; value: string; followsChange?: true }[];
   /** The plan's steps and diff. */
   change?: string;
   links: { label: string; url: string }[];

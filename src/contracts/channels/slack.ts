@@ -91,7 +91,14 @@ export const SlackAccount = z.strictObject({
     .strictObject({
       sha256: z.string(),
       expiresAt: Instant,
-      vote: z.strictObject({ name: z.string(), planHash: z.string(), verdict: SlackVerdict }).optional(),
+      vote: z
+        .strictObject({
+          name: z.string(),
+          planHash: z.string(),
+          verdict: SlackVerdict,
+          seenComments: z.int().optional(),
+        })
+        .optional(),
       question: z.strictObject({ incident: z.string(), question: z.string() }).optional(),
     })
     .optional(),

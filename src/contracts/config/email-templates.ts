@@ -14,14 +14,3 @@ export const IncidentEmailEvent = z.enum([
   'approval_escalated',
 ]);
 export type IncidentEmailEvent = z.infer<typeof IncidentEmailEvent>;
-
-/** Placeholders that must be a paragraph by themselves. */
-export const blockPlaceholders: readonly string[] = [
-  '{overview}',
-  '{evidence}',
-  '{changes}',
-  '{facts}',
-  '{steps}',
-  '{diff}',
-  '{link}',
-];

@@ -8,6 +8,7 @@ import { AnalysisResult, Diagnosis, Finding, HealthStatus } from '../diagnosis/d
 import { DependencyGraph, MetricChart } from '../diagnosis/impact.ts';
 import { SourcedCall } from '../remediation/plan.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
+import { Comments } from './comments.ts';
 import { IncidentStatus } from './lifecycle.ts';
 
 /** The area that triage assigns an incident to. */
@@ -118,6 +119,7 @@ export const Incident = z.strictObject({
   thread: z.string().optional(),
   /** The users whose questions led to a plan. A model sees earlier plans, so they are authors of its later ones too. */
   askedBy: z.array(z.string()).optional(),
+  comments: Comments.optional(),
   assignee: z.string().optional(),
   acknowledged: z.strictObject({ by: z.string(), at: Instant }).optional(),
   /** The last escalation, so that users are not notified of the same one again. */

@@ -42,6 +42,8 @@ export const IncidentOverview = z.strictObject({
   now: z.strictObject({ text: z.string(), at: Instant }).optional(),
   /** One sentence, without field paths, JSON or IDs. */
   why: z.string(),
+  /** A sentence with the likely cause that a user has entered. It is shown before `why`. */
+  correction: z.string().optional(),
   /** Set if a model has found the cause. */
   isFromLlm: z.literal(true).optional(),
   /** What shows the cause: at most a few log lines, states and changes. Empty for readers who need not be users. */
@@ -132,7 +134,7 @@ export function listOverviewSections(overview: IncidentOverview): { label: strin
     What: [what],
     Where: where === undefined ? [] : [where],
     Now: overview.now ? [`${overview.now.text} Read at ${formatUtcMinute(overview.now.at)}.`] : [],
-    Why: [formatWhy(overview)],
+    Why: [...(overview.correction ? [overview.correction] : []), formatWhy(overview)],
     Evidence: evidence.flatMap(formatExhibit),
     Also: also,
     Seen: seen,

@@ -27,6 +27,7 @@ import { loadItem, requireItem } from '../platform/store/read.ts';
 import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { requireApprover } from './approvers.ts';
+import { assertCommentsSeen } from './comments.ts';
 import { applyDecision, assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
@@ -114,6 +115,7 @@ export async function submitDecision(
       stopped,
     });
     await verifyIndependence(store, vote);
+    await assertCommentsSeen(store, approvalRequest.value, request);
     await assertCanStart({ store, settings }, proposal, request);
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
     const callback: OutboxRow = {

@@ -34,7 +34,15 @@ export async function loadApprovalDetails(
   const view = await toRequestView(store, request, proposal, approvers);
   const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
   const operations = request.confirmation && readers === 'users' ? await loadProposalOperations(store, proposal) : [];
-  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done, operations);
+  const decisions = await loadDecisions(store, request);
+  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done, operations, decisions);
+}
+
+/** Most requests in a list have no decision yet, which saves the read. */
+async function loadDecisions(store: Store, { tenant, incident, approvals, question, status }: ApprovalRequest) {
+  if (approvals.length === 0 && question === undefined && status !== 'rejected') return [];
+  const stored = await listItems(store, schemas.decision, incidentPartition(tenant, incident), prefixes.decision);
+  return stored.map(({ value }) => value);
 }
 
 /** An overview takes many reads, which a list of first attempts does not need. */

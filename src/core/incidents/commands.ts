@@ -2,6 +2,7 @@ import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecy
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
+import { addComments, maxCommentLength } from '../../contracts/incidents/comments.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
@@ -40,14 +41,14 @@ export async function buildCommand(
   command: Exclude<IncidentCommand, { command: 'merge' | 'split' }>,
   origin: Origin,
 ): Promise<Transition> {
-  const { id, status } = stored.value;
+  const { status } = stored.value;
   switch (command.command) {
     case 'acknowledge':
       return acknowledge(stored, origin);
     case 'assign':
       return assign(store, stored, command.user ?? undefined, origin);
     case 'comment':
-      return combine({ log: [buildEntry(origin, 'comment_added', id, { message: cleanText(command.text) })] });
+      return addComment(stored, cleanText(command.text), origin);
     case 'close': {
       const reason = `closed by ${origin.actor.id}${command.reason ? `: ${sanitizeLine(cleanText(command.reason))}` : ''}`;
       return hasEnded(status) ? combine() : buildClosing(store, stored, { reason, closedAs: 'manual' }, origin);
@@ -57,6 +58,15 @@ export async function buildCommand(
     case 'investigate':
       return investigate(store, stored, origin);
   }
+}
+
+function addComment(stored: Stored<Incident>, message: string, origin: Origin): Transition {
+  const comment = { by: origin.actor.id, at: origin.at, text: truncateText(sanitizeLine(message), maxCommentLength) };
+  const comments = addComments(stored.value.comments, { count: 1, latest: [comment] });
+  return {
+    writes: [updateItem(schemas.incident, stored, { ...stored.value, comments })],
+    log: [buildEntry(origin, 'comment_added', stored.value.id, { message })],
+  };
 }
 
 function acknowledge(stored: Stored<Incident>, origin: Origin): Transition {

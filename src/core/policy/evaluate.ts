@@ -112,7 +112,6 @@ function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition
     ...evaluateBand(policy, facts, condition?.band ?? policy.defaultBand, selection),
     matched: condition?.id ?? 'defaultBand',
     by,
-    ...(facts.warnings && { warning: facts.warnings.join(' ') }),
   };
 }
 

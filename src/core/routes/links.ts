@@ -85,7 +85,7 @@ async function loadLinkDetails(
   const open = isOpen(approvalRequest) && approvalRequest.expiresAt > now;
   const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
   const { status: remediationStatus, outcome, recovery, reason: remediationReason, attempt } = remediation.value;
-  const { what, why, isFromLlm, evidence } = await loadOverview(store, storedIncident.value, 'users');
+  const { what } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
     // A command's output can have a customer's data, and a link is not a sign-in.
@@ -102,7 +102,7 @@ async function loadLinkDetails(
       severity: triage?.severity ?? null,
       category: triage?.category ?? null,
     },
-    overview: { what, why, isFromLlm, evidence },
+    overview: { what },
     finding: record === undefined ? null : toFinding(record.value, storedIncident.value.diagnosis?.findings),
     sentTo: { id: recipient.id, name: recipient.name },
     usedAt: notification?.value.usedAt ?? null,

@@ -1,4 +1,6 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { formatEntry, type PlanContext } from '../../contracts/decision/section.ts';
+import { describeDecision } from '../../contracts/decision/view.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import {
   type IncidentOverview,
@@ -6,15 +8,7 @@ import {
   shortenIncidentId,
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
-import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import {
-  describePlan,
-  getPlanRisk,
-  type Notice,
-  type PlanContext,
-  placeNotices,
-} from '../../contracts/remediation/description.ts';
-import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
+import { formatCitation } from '../../contracts/knowledge/citation.ts';
 
 /**
  * Formats an audit log entry for the server's terminal.
@@ -26,7 +20,7 @@ import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
  */
 export function formatEvent(
   entry: AuditEntry,
-  request: (PlanContext & { citations?: Citation[] | undefined }) | undefined,
+  request: PlanContext | undefined,
   command: string,
   overview?: IncidentOverview,
 ): string | undefined {
@@ -52,25 +46,19 @@ export function formatEvent(
       const plan = request?.plan;
       if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
-      const { facts, confidence, steps, changes, notices } = describePlan(request);
-      const checks = [`${getPlanRisk(request.plan)} risk`, confidence];
-      const { before, after } = placeNotices(notices);
-      const formatNotice = ({ title, text }: Notice) => sanitizeLine(`${title}: ${text}`);
+      const { risk, confidence, sections } = describeDecision(request);
       const lines = [
-        ...facts.map(({ label, text }) => `${label}: ${text}`),
-        checks.filter(Boolean).join(', '),
-        ...(request.dryRun ? [`Dry run: ${describeDryRun(request.dryRun).summary}`] : []),
-        ...steps,
+        [`${risk} risk`, confidence].filter(Boolean).join(', '),
+        ...sections.flatMap(({ entries, steps = [], changes = [] }) => [
+          ...entries.flatMap(formatEntry),
+          ...steps,
+          ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
+        ]),
         ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),
-      ].map(sanitizeLine);
+      ];
       return [
         formatLine(`approval required: ${request.plan.title}`),
-        ...[
-          ...before.map(formatNotice),
-          ...lines,
-          ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
-          ...after.map(formatNotice),
-        ].map((line) => `      ${line}`),
+        ...lines.map((line) => `      ${sanitizeLine(line)}`),
         '',
         `      Review:   ${command} approvals list`,
         `      Approve:  ${command} approve ${detail.code}`,

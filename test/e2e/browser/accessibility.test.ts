@@ -98,7 +98,7 @@ function listScreens(incident: string): Screen[] {
     {
       name: 'freeze',
       path: '/settings/approval-rules',
-      ready: /No freezes/,
+      ready: /Change freezes/,
       after: (page) => page.getByRole('button', { name: 'Add freeze' }).click(),
     },
     { name: 'settings-json', path: '/settings/advanced/policy', ready: /can_auto_apply/ },

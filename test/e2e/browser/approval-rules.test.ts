@@ -42,7 +42,9 @@ test.for([
     await signInToConsole(page, server);
     await page.goto(`${server.address}/settings/approval-rules`);
 
+    await page.getByRole('button', { name: /^Change freezes/, expanded: false }).waitFor();
     await click('Add rule');
+    await dialog.getByText('It asks in the same way as PROPOSE').waitFor();
     await dialog.getByLabel('Name', { exact: true }).fill('Shop');
     await dialog.getByRole('radio', { name: 'Approve automatically' }).check();
     await see('can approve low risk plans automatically');
@@ -77,6 +79,7 @@ test.for([
 
     await click('Add always-safe action');
     await submitDialog(page, 'Add always-safe action', { Action: 'workload.restart', Namespace: 'pay' });
+    await page.getByRole('button', { name: /^Always-safe actions/, expanded: true }).waitFor();
     expect(await simulate('pay')).toContain('always-safe list');
 
     await click('Edit operating mode');

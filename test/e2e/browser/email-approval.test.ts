@@ -73,7 +73,6 @@ describe('approval by email link on a phone', () => {
     await tab.goto(await waitForSignInLink(smtp));
     await tab.getByText('Signed in as ada.').waitFor();
     expect(tab.url()).toBe(address);
-    expect(await isOnScreen(tab.getByRole('button', { name: 'Approve' }))).toBe(true);
     await checkAccessibility(tab, 'decide');
     expect(await listDecisions(server)).toEqual([]);
     await tab.getByRole('button', { name: 'Approve' }).tap();

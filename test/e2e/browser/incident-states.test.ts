@@ -78,6 +78,8 @@ async function openConsole(server: HttpTestServer) {
       if (state !== 'pending') return;
       const approval = await page.getByRole('region', { name: 'Pending approval' }).boundingBox();
       expect.soft(approval?.y, 'the start of the approval').toBeLessThan(height - 100);
+      // On a phone, the button follows the whole decision.
+      if (page.viewportSize()?.width === 390) return;
       const approve = await page.getByRole('button', { name: 'Approve', exact: true }).boundingBox();
       expect.soft((approve?.y ?? height) + (approve?.height ?? 1), 'the Approve button').toBeLessThanOrEqual(height);
     });

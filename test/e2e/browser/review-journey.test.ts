@@ -70,6 +70,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Approve and generate plan').click();
   await triage.waitFor({ state: 'hidden' });
   await page.getByText('Plan details', { exact: true }).first().click();
+  await page.getByText('A user corrected the likely cause: The cache grew').waitFor();
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
   await button('Additional details').click();
@@ -85,7 +86,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await capture('plan');
   await page.getByLabel('memoryLimit').fill('600Mi');
   await button('Save and dry-run').click();
-  await page.getByText('Edited by owner', { exact: true }).waitFor();
+  await page.getByText('owner edited the plan', { exact: true }).waitFor();
 
   const { pathname } = new URL(page.url());
   allowPageErrors(page, failedRequest(0), /WebSocket/);
@@ -95,7 +96,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await page.keyboard.type('shop cart');
   await dialog.getByRole('option', { name: 'shop/cart', selected: true }).waitFor();
   await page.keyboard.press('Enter');
-  await changes.getByText('+ 600Mi').waitFor();
+  await page.getByText('memoryLimit "128Mi" -> "600Mi"').waitFor();
   await button('Approve').click();
   await dialog.getByLabel('Run later').check();
   const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);

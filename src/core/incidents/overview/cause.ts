@@ -39,8 +39,10 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
   const { diagnosis, openedAt } = facts.incident;
   const [finding, ...others] = diagnosis?.findings ?? [];
   if (finding === undefined) {
-    const [current] = listCurrentPlans(facts);
-    return current && { why: toSentence(current.proposal.plan.rootCause), evidence: [], also: [] };
+    const [reason, ...otherReasons] = new Set(listCurrentPlans(facts).map(({ proposal }) => proposal.plan.rootCause));
+    if (reason === undefined) return undefined;
+    const why = otherReasons.length > 0 ? 'The plans have different reasons, and each states its own.' : reason;
+    return { why: toSentence(why), evidence: [], also: [] };
   }
   const evidence = facts.canQuote ? selectEvidence(finding, facts.reading?.text) : [];
   return {

@@ -34,6 +34,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const isEndingCause = isEscalated && cause === undefined;
   const symptoms = isEndingCause ? describeSymptoms(facts) : undefined;
   const unknown = isOver || incident.status === 'recovered' ? 'No cause was found.' : 'The cause is not known yet.';
+  const likelyCause = incident.correction?.likelyCause;
   return {
     state,
     label,
@@ -42,6 +43,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     where: describeLocation(incident),
     now: describeNow(facts),
     ...(cause ?? symptoms ?? explainWith((isEndingCause && ending) || unknown)),
+    ...(likelyCause && { correction: addPeriod(`A user corrected the likely cause: ${likelyCause}`) }),
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen: describeSeen(facts),

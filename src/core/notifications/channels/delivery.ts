@@ -9,6 +9,7 @@ import type {
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
+import { isOpen } from '../../approvals/requests.ts';
 import { isUnseenEscalation } from '../../incidents/status.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -93,9 +94,10 @@ function append(thread: ChannelThread, notification: Notification | undefined): 
   };
 }
 
-function digestRequest(request: ApprovalRequest): string {
+function digestRequest(request: ApprovalRequest, { incident }: IncidentSnapshot): string {
   const { status, planHash, approvals, expiresAt, escalationLevel = 0, question } = request;
-  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, ...(question ? [question] : [])]);
+  const comments = isOpen(request) ? (incident.comments?.count ?? 0) : 0;
+  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, comments, ...(question ? [question] : [])]);
 }
 
 function digestIncident(snapshot: IncidentSnapshot): string {
@@ -107,7 +109,8 @@ function digestIncident(snapshot: IncidentSnapshot): string {
 function findUpdate(thread: ChannelThread, snapshot: IncidentSnapshot, at: string): Notification | undefined {
   const common = { id: deriveId(thread.incident, thread.channel, ...thread.seen.slice(-1)), at, isFollowUp: true };
   const changed = snapshot.requests.find(
-    (request) => request.id in thread.requestDigests && thread.requestDigests[request.id] !== digestRequest(request),
+    (request) =>
+      request.id in thread.requestDigests && thread.requestDigests[request.id] !== digestRequest(request, snapshot),
   );
   if (changed !== undefined) return { ...common, event: 'approval_updated', approvalRequest: changed.id };
   return thread.incidentDigest === digestIncident(snapshot) ? undefined : { ...common, event: 'incident_updated' };
@@ -126,7 +129,7 @@ function complete(thread: ChannelThread, notification: Notification, snapshot: I
     ...thread,
     pending: thread.pending.filter(({ id }) => id !== notification.id),
     attempts: 0,
-    requestDigests: { ...thread.requestDigests, ...(request && { [request.id]: digestRequest(request) }) },
+    requestDigests: { ...thread.requestDigests, ...(request && { [request.id]: digestRequest(request, snapshot) }) },
     ...(!['approval_updated', 'answer'].includes(notification.event) && { incidentDigest: digestIncident(snapshot) }),
   };
 }

@@ -5,15 +5,15 @@ import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { capitalize, sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { type Entry, formatLabel } from '../../../contracts/decision/section.ts';
+import { describeDecision } from '../../../contracts/decision/view.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
-import { describePlan, getPlanRisk } from '../../../contracts/remediation/description.ts';
-import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
-import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
+import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
 import { isOpen, requireProposal } from '../../approvals/requests.ts';
 import { loadApprovalDetails } from '../../incidents/approval-details.ts';
@@ -24,11 +24,12 @@ import { loadWaits, type Wait } from '../../incidents/waits.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
-import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
-import { loadItems, requireItem } from '../../platform/store/read.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { requireItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { changesLabel, maxLongLength, sanitize, sanitizeLong } from '../email.ts';
+import { changesLabel } from '../email.ts';
 import templates from '../email-templates.json' with { type: 'json' };
+import { maxLongLength, sanitize, sanitizeLong } from '../sanitize.ts';
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
@@ -123,9 +124,9 @@ export async function buildMessage(
   };
 }
 
-const toFacts = (facts: Facts, clean = sanitize): ChannelMessage['facts'] =>
+const toFacts = (facts: Facts): ChannelMessage['facts'] =>
   Object.entries(facts).flatMap(([label, value]) =>
-    value ? [{ label, value: [value].flat().map(clean).join('\n') }] : [],
+    value ? [{ label, value: [value].flat().map(sanitize).join('\n') }] : [],
   );
 
 /** Leaves out the quotes. They can be logs or configuration, and a channel's members need not be users. */
@@ -149,20 +150,36 @@ async function describeAnswer(
   return { title, facts, ...(plan?.status === 'unconfirmed' && { fix: { incident, question } }) };
 }
 
-/** Lays out what an approver must read in full, and says whether that fits in a message. */
-function layOutPlan(details: ApprovalDetails) {
-  const { confirmation } = details;
-  const { facts, notices, steps, changes } = describePlan(details);
-  const list = confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
+/** Lays out the view of a decision, and says whether what an approver must read in full fits in a message. */
+function layOutDecision(details: ApprovalDetails, getName?: (id: string) => string) {
+  const { risk, confidence, sections } = describeDecision(details, 'channel', getName);
+  const position = sections.findIndex(({ id }) => id === 'change');
+  const { steps = [], changes = [] } = sections[position] ?? {};
+  const list = details.confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
   const change = redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
-  const essentials: Facts = {
-    ...Object.fromEntries(notices.map(({ title, text }) => [title, text])),
-    Question: confirmation?.chatMessage ?? confirmation?.message,
-    ...Object.fromEntries(facts.map(({ label, text }) => [label, text])),
+  // What teammates said has its own limit, and is never cut further.
+  const essentials = sections
+    .flatMap(({ id, entries }) => (id === 'team' ? [] : entries))
+    .flatMap(({ lines, isBackground }) => (isBackground ? [] : lines));
+  const fits = change.length <= maxChangeLength && essentials.map(sanitizeLong).join('').length < maxLongLength;
+  const facts = sections.map(({ id, entries }) =>
+    entries.map((entry) => toFact(entry, id === 'team' || (fits && !entry.isBackground))),
+  );
+  return {
+    before: [
+      ...toFacts({ Risk: [risk, confidence].filter(Boolean).join(', ') }),
+      ...facts.slice(0, position + 1).flat(),
+    ],
+    change: truncateText(change, maxChangeLength),
+    after: facts.slice(position + 1).flat(),
+    fits,
   };
-  const whole = toFacts(essentials, sanitizeLong);
-  const fits = change.length <= maxChangeLength && whole.map(({ value }) => value).join('').length < maxLongLength;
-  return { facts: fits ? whole : toFacts(essentials), change: truncateText(change, maxChangeLength), fits };
+}
+
+function toFact(entry: Entry, isWhole: boolean): ChannelMessage['facts'][number] {
+  const value = isWhole ? entry.lines.map(sanitizeLong).join('\n') : sanitize(entry.lines.join('; '));
+  // Slack refuses a message that has an empty text.
+  return { label: sanitize(formatLabel(entry)), value: value || 'No comment' };
 }
 
 /** Lists the decisions that chat offers. A plan that is incomplete, needs a confirmation or does not fit in a message cannot be approved. */
@@ -171,7 +188,7 @@ export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessag
   const approve = { verdict: 'approved', label: request.confirmation?.approved.label ?? 'Approve' } as const;
   const reject = { verdict: 'rejected', label: request.confirmation?.rejected.label ?? 'Reject' } as const;
   const isReviewable =
-    request.plan.inputs === undefined && listUnconfirmed(request).length === 0 && layOutPlan(request).fits;
+    request.plan.inputs === undefined && listUnconfirmed(request).length === 0 && layOutDecision(request).fits;
   const keep = getKeepChoice(request.confirmation);
   return [
     ...(isReviewable ? [approve] : []),
@@ -183,54 +200,47 @@ export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessag
 
 async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: ApprovalRequest, context: Facts) {
   const details = await loadApprovalDetails(ports, request, { readers: 'channel' });
-  const { name, plan, dryRun, edit, status, planHash } = details;
-  const { facts, change, fits } = layOutPlan(details);
-  const others = toFacts({
-    "Approver's question": status === 'info_needed' || request.response ? request.question : undefined,
-    Answer: request.response?.message,
-    ...context,
-    'Edited by': edit?.by,
-    Risk: [getPlanRisk(plan), describePlan(details).confidence].filter(Boolean).join(', '),
-    Rollback: plan.rollback,
-    'Dry run': dryRun ? describeDryRun(dryRun).summary : undefined,
-    Untested: dryRun?.limitations.join('; '),
-    ...(await describeVotes(ports.store, request, details)),
+  const { name, plan, status, planHash } = details;
+  const approvers = await listApprovers(ports.store, request.tenant);
+  const getName = (id: string) => approvers.find((user) => user.id === id)?.name ?? id;
+  const { before, change, after, fits } = layOutDecision(details, getName);
+  const state = toFacts({
+    ...(isOpen(request) ? await describeWait(ports.store, request, details, approvers) : describeResult(request)),
     Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });
   return {
     title: sanitize(`${capitalize(planLabels[status].name)}: ${plan.title}`),
-    facts: [...facts, ...others],
+    facts: [
+      ...toFacts(context),
+      ...before,
+      ...[...after, ...state].map((fact) => ({ ...fact, followsChange: true as const })),
+    ],
     change,
     approval: { name, planHash, status, choices: listChoices(details) },
   };
 }
 
-async function describeVotes(store: Store, request: ApprovalRequest, details: ApprovalDetails): Promise<Facts> {
-  const { tenant, incident, approvals, requiredApprovals, confirmation, singleApprover } = details;
-  const approvers = await listApprovers(store, tenant);
-  const getName = (id: string) => approvers.find((user) => user.id === id)?.name ?? id;
-  const approved = { [request.skipsStep ? 'Skip approved by' : 'Approved by']: approvals.map(getName).join(', ') };
-  if (isOpen(request)) {
-    const eligible = await selectPlanApprovers(store, approvers, (await requireProposal(store, request)).value);
-    const others = (singleApprover ? approvers : eligible)
-      .filter((user) => !approvals.includes(user.id))
-      .map(({ name }) => name);
-    const fallback = confirmation?.expired.label ?? 'Nothing runs and the incident is escalated';
-    return {
-      ...approved,
-      'Still needed': `${Math.max(1, requiredApprovals - approvals.length)} of ${others.join(', ') || 'nobody'}`,
-      Timing: describeTiming(request).join(' '),
-      Expires: formatUtcMinute(request.expiresAt),
-      'On expiry': fallback,
-    };
-  }
-  const decisions = await loadItems(store, schemas.decision, incidentPartition(tenant, incident), prefixes.decision);
-  const rejection = decisions.find(({ value }) => value.approvalRequest === request.id && value.verdict === 'rejected');
+async function describeWait(
+  store: Store,
+  request: ApprovalRequest,
+  { approvals, requiredApprovals, confirmation, singleApprover }: ApprovalDetails,
+  approvers: Awaited<ReturnType<typeof listApprovers>>,
+): Promise<Facts> {
+  const eligible = await selectPlanApprovers(store, approvers, (await requireProposal(store, request)).value);
+  const others = (singleApprover ? approvers : eligible)
+    .filter(({ id }) => !approvals.includes(id))
+    .map(({ name }) => name);
   return {
-    ...approved,
-    Starts: request.status === 'approved' ? request.schedule && formatSchedule(request.schedule) : undefined,
-    Answer: confirmation && request.status !== 'withdrawn' ? getAnswer(confirmation, request).label : undefined,
-    'Rejected by': rejection && getName(rejection.value.by),
-    Reason: rejection?.value.reason,
+    'Still needed': `${Math.max(1, requiredApprovals - approvals.length)} of ${others.join(', ') || 'nobody'}`,
+    Expires: formatUtcMinute(request.expiresAt),
+    'On expiry': confirmation ? undefined : 'Nothing runs and the incident is escalated',
+  };
+}
+
+function describeResult(request: ApprovalRequest): Facts {
+  const { status, schedule, confirmation } = request;
+  return {
+    Starts: status === 'approved' ? schedule && formatSchedule(schedule) : undefined,
+    Answer: confirmation && status !== 'withdrawn' ? getAnswer(confirmation, request).label : undefined,
   };
 }

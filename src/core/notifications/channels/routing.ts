@@ -10,7 +10,7 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { channelPartition, indexes, threadPartition } from '../../platform/store/keys.ts';
 import { parseList } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { sanitize } from '../email.ts';
+import { sanitize } from '../sanitize.ts';
 import { listChannels } from './channels.ts';
 import { getRoutingFacts, isInChannelProjects } from './message.ts';
 
@@ -27,7 +27,7 @@ const followUpEvents: readonly Notification['event'][] = [
 ];
 /** The audit events after which a message that was sent may be out of date. */
 const stateChanges =
-  /^(approval|alternative|decision|question|plan|triage|investigation|remediation|operation|incident)_/;
+  /^(approval|alternative|comment|decision|question|plan|triage|investigation|remediation|operation|incident)_/;
 
 /** Returns the job's notification as a channel should receive it, or undefined if it should not. */
 export function routeNotification(

@@ -3,9 +3,11 @@ import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { describePlan, getPlanRisk } from '../../../contracts/remediation/description.ts';
+import { formatEntry } from '../../../contracts/decision/section.ts';
+import { describeDecision } from '../../../contracts/decision/view.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
+import { countComments } from '../../approvals/comments.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
 import { noSecrets, submitDecision } from '../../approvals/submit.ts';
@@ -13,7 +15,7 @@ import { loadApprovalDetails } from '../../incidents/approval-details.ts';
 import { confirmQuestion } from '../../incidents/questions/ask.ts';
 import { loadQuestion } from '../../incidents/questions/store.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import { sanitize } from '../email.ts';
+import { sanitize, sanitizeLong } from '../sanitize.ts';
 import { listSlackChannels } from './channels.ts';
 import { listChoices } from './message.ts';
 import {
@@ -52,7 +54,7 @@ export async function handleSlackInteraction(ports: ClickPorts, app: SlackApp, p
   const [action] = click.actions;
   const id = `${click.user.team_id ?? click.team?.id ?? 'ORG'}-${click.user.id}`;
   const user = await findLinkedUser(store, tenant, (await loadSlackAccount(store, tenant, id)).account);
-  const { vote, question }: Confirmable = user ? parseAction(action) : {};
+  const { vote, question }: Confirmable = user ? await readAction(ports, tenant, action) : {};
   const account = await recordSlackEvent(ports, tenant, id, action.action_ts, { code, vote, question });
   if (account === undefined)
     throw new MendgateError('Conflict', 'this click was already received', 'Click the button again.');
@@ -70,11 +72,18 @@ export async function handleSlackInteraction(ports: ClickPorts, app: SlackApp, p
   await ports.channels.replyInSlack(app, recipient, reply);
 }
 
-function parseAction({ action_id: action, value }: Action): Confirmable {
+async function readAction(
+  { store }: ClickPorts,
+  tenant: string,
+  { action_id: action, value }: Action,
+): Promise<Confirmable> {
   const [first = '', second = ''] = value.split(' ');
   if (action === 'confirm') return {};
   if (action === 'propose') return { question: { incident: first, question: second } };
-  return { vote: { name: first, planHash: second, verdict: action } };
+  // The reply is built later, so it shows at least these comments. It also reports a request that cannot be read.
+  const request = await getApprovalRequest(store, tenant, first).catch(() => undefined);
+  const seenComments = request ? await countComments(store, request.value) : 0;
+  return { vote: { name: first, planHash: second, verdict: action, seenComments } };
 }
 
 async function askToConfirm(
@@ -94,11 +103,14 @@ async function askToConfirm(
   const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
-  const target = [describePlan(details).location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
-  // The message may be older than the setting.
+  const { location, risk, sections } = describeDecision(details, 'channel');
+  const target = [location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
+  // The message may be older than the setting, and than what teammates said.
+  const remarks = sections.flatMap(({ id, entries }) => (id === 'team' ? entries.flatMap(formatEntry) : []));
   const mode = singleApprover ? ' in single-approver mode' : '';
+  const question = sanitize(`Confirm as ${user.name}${mode} (${target}, ${risk} risk): ${plan.title}`);
   return {
-    text: sanitize(`Confirm as ${user.name}${mode} (${target}, ${getPlanRisk(plan)} risk): ${plan.title}`),
+    text: [question, ...remarks.map(sanitizeLong)].join('\n'),
     confirm: { label: choice.label, code },
   };
 }
@@ -118,8 +130,8 @@ async function confirm(ports: ClickPorts, user: User, account: SlackAccount, cod
       'this confirmation is used or expired',
       'Click the button on the request again.',
     );
-  const { name, planHash, verdict } = vote;
-  const request = { planHash, ...toDecisionFields(verdict) };
+  const { name, planHash, verdict, seenComments } = vote;
+  const request = { planHash, seenComments, ...toDecisionFields(verdict) };
   const principal = { ...user, credential: { method: 'slack' as const, id: account.id } };
   const store = { ...ports.store, via: describeCredential(principal.credential) };
   const { status } = await submitDecision(

@@ -15,7 +15,7 @@ import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { sanitize } from '../email.ts';
+import { sanitize } from '../sanitize.ts';
 import { listSlackChannels } from './channels.ts';
 import { isInChannelProjects } from './message.ts';
 import { explainLinking, findLinkedUser, loadSlackAccount, recordSlackEvent } from './slack-accounts.ts';

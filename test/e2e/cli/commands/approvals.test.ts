@@ -52,7 +52,7 @@ test('edits, schedules and cancels a plan', async () => {
   await server.until('the edited plan', () => findPendingApproval(server));
   expect((await run('approve', '--yes', '--at', 'tonight')).stderr).toContain('is not a time');
   const approved = await run('approve', '--yes', '--at', addSeconds(server.now(), 600), '--before', '2h');
-  expect(approved.stdout).toMatch(/Edited by ada: memoryLimit .* -> "600Mi".*to start between/s);
+  expect(approved.stdout).toMatch(/ada edited the plan .*: memoryLimit\s.*\s->\s+"600Mi".*to start between/s);
   expect(await run('approvals', 'wait', incident, '--no-prompt')).toMatchObject({ code: 0 });
   expect((await run('approvals', 'cancel', incident)).stdout).toContain('will not run');
 });

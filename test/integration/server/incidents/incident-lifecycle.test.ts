@@ -142,7 +142,12 @@ test('users manage, split, merge and find incidents', async () => {
     expect((await server.get(`incidents?${query}`)).items).toMatchObject([{ id, alerts: 1 }]);
   expect((await server.get('incidents?state=open')).status).toBe(400);
 
-  expect((await server.command(String(split.id), 'merge', { into: id })).body).toMatchObject({ id, alerts: 2 });
+  await server.command(String(split.id), 'comment', { text: 'Do not approve' });
+  expect((await server.command(String(split.id), 'merge', { into: id })).body).toMatchObject({
+    id,
+    alerts: 2,
+    comments: { count: 2 },
+  });
   expectProblem(await server.command(String(split.id), 'reopen'), 409, 'Conflict');
   await server.resolve(unexplained);
   await server.resolve(slow);

@@ -7,7 +7,6 @@ import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
-import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { requireIncident } from '../../../../src/core/incidents/transitions.ts';
 import { passTurn, takeTurn } from '../../../../src/core/llm/investigation/turns.ts';
@@ -167,8 +166,8 @@ async function start({
 const fromLlm = (memoryLimit: string) => ({ plan: { origin: 'llm', action: { params: { memoryLimit } } } });
 
 const fromRules = { plan: { origin: 'rules', action: { params: { memoryLimit: '128Mi' } } } };
-const listNotices = ({ plan, policy, dryRun }: ApprovalDetails) =>
-  describePlan({ plan, policy, dryRun }).notices.map(({ title, text }) => `${title}: ${text}`);
+const formatNotices = ({ plan, policy, dryRun }: ApprovalDetails) =>
+  listNotices({ plan, policy, dryRun }).map(({ title, text }) => `${title}: ${text}`);
 
 const advise = ({ llm }: DefaultConfig) => Object.assign(llm.agent, { role: 'advise' });
 
@@ -190,7 +189,7 @@ describe('if the rules have a plan', () => {
 
     const second = await server.selectAlternative(first);
     expect(second).toMatchObject({ ...fromRules, alternatives: [{ action: first.plan.action }] });
-    expect(listNotices(second)).toContain(`The LLM objects: ${objection}`);
+    expect(formatNotices(second)).toContain(`The LLM objects: ${objection}`);
     expect(await server.selectAlternative(second)).toMatchObject({
       plan: { origin: 'llm', diff: first.plan.diff },
       alternatives: [{ opinion }],
@@ -220,7 +219,7 @@ describe('if the rules have a plan', () => {
     expect((await server.post(`proposals/incidents/${id}`, { type: 'plan', id: control?.id })).status).toBe(202);
     const request = await server.decideNext('approved');
     expect(request).toMatchObject(fromRules);
-    expect(listNotices(request)).toContain(`The LLM objects: ${objection}`);
+    expect(formatNotices(request)).toContain(`The LLM objects: ${objection}`);
     await server.untilApplied();
   });
 
@@ -231,7 +230,7 @@ describe('if the rules have a plan', () => {
     const server = await start({ ...options, isKnown: true });
     const request = await server.waitForRequest();
     expect(request).toMatchObject(fromRules);
-    expect(listNotices(request)).toContainEqual(expect.stringMatching(`^Planned without the LLM: .*${reason}`));
+    expect(formatNotices(request)).toContainEqual(expect.stringMatching(`^Planned without the LLM: .*${reason}`));
   });
 
   test('an adviser is not asked', async () => {
@@ -271,7 +270,7 @@ describe('if other incidents have all turns', () => {
     const server = await startBusy({ answers: [replace] });
     const first = await server.waitForRequest();
     expect(first).toMatchObject(fromRules);
-    expect(listNotices(first)).toContainEqual(expect.stringContaining('has not reviewed'));
+    expect(formatNotices(first)).toContainEqual(expect.stringContaining('has not reviewed'));
     expect(server.countRequests()).toBe(0);
     await server.freeTurn();
     expect(await server.decideNext('approved')).toMatchObject(fromLlm('160Mi'));
@@ -315,7 +314,7 @@ describe('if other incidents have all turns', () => {
       answers: [replace],
       configure: ({ llm }) => Object.assign(llm.budget.perDay, { tokens: 1 }),
     });
-    expect(listNotices(await server.waitForRequest())).toContainEqual(expect.stringContaining('budget'));
+    expect(formatNotices(await server.waitForRequest())).toContainEqual(expect.stringContaining('budget'));
   });
 });
 

@@ -72,6 +72,22 @@ test('a linked user approves, the message follows a decision made elsewhere, and
   expect(server.errors).toEqual([]);
 });
 
+test('a comment that is newer than the message or its confirmation is shown before a click approves', async () => {
+  const { server, slack, request, approve, click } = await setUp();
+  const early = await click('UADA', approve);
+  const body = { command: 'comment', text: 'Do not approve <!channel> https://evil.example' };
+  await server.send('POST', `/api/v1/incidents/${request.incident}/commands`, { as: 'bob', body });
+  expect((await click('UADA', early.confirm)).text).toContain('a teammate has commented');
+  await server.drain();
+  expect(slack.bodies('/chat.update').at(-1)?.blocks).toMatch(
+    /Cause.*preformatted.*Dry run.*bob commented.*Do not approve.*Policy.*"actions"/,
+  );
+
+  const { text, confirm } = await click('UADA', approve);
+  expect(text).toContain('Do not approve &lt;!channel&gt; https[:]//evil.example');
+  expect((await click('UADA', confirm)).text).toContain('needs more approvals');
+});
+
 test('offers no approval of a plan whose warnings do not fit in the message', async () => {
   const { server, request } = await setUp();
   const details = await loadApprovalDetails(server.ports, request);

@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
 import { IncidentState, StateStep } from '../../../../src/contracts/incidents/state.ts';
-import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
+import { listNotices } from '../../../support/notices.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { editUser, signInByLink } from '../../../support/server/sign-in.ts';
@@ -66,7 +66,21 @@ test('a submitted restart has no notice, also after its sibling has been decided
     body: { verdict: 'rejected', planHash },
   });
   const restart = await server.until('the restart', () => find('workload.restart'));
-  expect(describePlan(restart).notices).toEqual([]);
+  expect(listNotices(restart)).toEqual([]);
+});
+
+test('the email and the page of each submitted plan give only its own reason', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy', usersWithEmail: ['ada'] });
+  const restart = { ...propose('workload.restart', 'cart', {}), reason: 'The cache is stale' };
+  await submit(server, { proposals: [{ ...scale(3), reason: 'A sale starts' }, restart] });
+  await server.until('both emails', async () => server.mailbox[1]);
+  for (const { text, html } of server.mailbox) {
+    const link = /decide#(\S+)/.exec(text)?.[1];
+    const page = await server.send('POST', '/api/v1/links/open', { body: { link } });
+    const own = text.startsWith('Approval needed: Restart') ? restart.reason : 'A sale starts';
+    for (const shown of [text, html, JSON.stringify(page.body)])
+      expect(new Set(shown?.match(/The cache is stale|A sale starts/g))).toEqual(new Set([own]));
+  }
 });
 
 test("a submitted rollback of the blamed release takes one click, as Mendgate's own does", async () => {

@@ -31,8 +31,12 @@ test('a plan with an effect to confirm is not shown as low risk', () => {
 
 /** Formats a checkpoint that follows a step with this output. */
 function formatCheckpoint(log: string): string {
-  const confirmation = { command: 'systemctl restart cache', approved: { next: 'execute' } };
-  const request = { proposal: 'p', kind: 'confirmation', status: 'pending', confirmation };
+  const confirmation = {
+    command: 'systemctl restart cache',
+    approved: { next: 'execute' },
+    expired: { label: 'Stop' },
+  };
+  const request = { proposal: 'p', kind: 'confirmation', status: 'pending', approvals: [], confirmation };
   const operation = { proposal: 'p', step: 0, direction: 'forward', output: { log } };
   const records = [request, { plan }, {}, [], [operation]] as unknown as Parameters<typeof toApprovalDetails>;
   return formatPlan(toApprovalDetails(...records));

@@ -13,7 +13,6 @@ import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { formatWithDiff } from '../../../../src/contracts/diagnosis/evidence.ts';
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
@@ -30,6 +29,7 @@ import { measureFix } from '../../../support/builders/measured-fix.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
 import { ago, collectedAt, crashLoopStatus, deployment, service, waiting } from '../../../support/builders/objects.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
+import { listNotices } from '../../../support/notices.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
 const { guardrails, diagnosis } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
@@ -432,15 +432,16 @@ describe('a release', () => {
       revision: 'Helm (release shop)',
     }));
     const { plan } = investigate({ ...broken, objects, changes });
-    expect(plan && describePlan({ plan }).notices.map(({ text }) => text)).toEqual([
-      expect.stringMatching(/^ConfigMap settings is not restored/),
-      expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
+    expect(plan && listNotices({ plan }).map(({ text }) => text)).toEqual([
       expect.stringMatching(
         /^No error names the change.* No database migration.* Whether image \S+ exists is not known/,
       ),
+      expect.stringMatching(/^ConfigMap settings is not restored/),
+      expect.stringMatching(/^Made by helm/),
+      '"security patch"',
     ]);
-    expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
-    expect(JSON.stringify(plan && describePlan({ plan, kind: 'confirmation' }).notices)).not.toContain('Reject');
+    expect(plan && formatPlan({ plan }).split('\n').at(-1)).toContain('Stated reason');
+    expect(JSON.stringify(plan && listNotices({ plan, kind: 'confirmation' }))).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
   });
 
@@ -1171,7 +1172,7 @@ describe('a change that may have been intended', () => {
     ],
   ])('is undone with one click if the changed workload %s', (_, situation) => {
     const { plan = expect.unreachable() } = release(situation);
-    expect(describePlan({ plan }).notices.filter(({ level }) => level !== 'info')).toEqual([]);
+    expect(listNotices({ plan }).filter(({ level }) => level !== 'info')).toMatchObject([{ title: 'Not checked' }]);
     expect(plan.warnings).toEqual([{ rule: 'setting', message: expect.stringContaining('"b" to "a"') }]);
   });
 });

@@ -85,6 +85,11 @@ const explainedBy = (...evidence: object[]) =>
 
 test.for<[string, Parts, object]>([
   [
+    'a corrected cause',
+    escalated({ correction: { likelyCause: 'The cache grew' } }),
+    { correction: 'A user corrected the likely cause: The cache grew.' },
+  ],
+  [
     'a scheduled plan',
     { request: { schedule: { runAt: at, runBefore: '2026-03-01T13:00:00.000Z' } } },
     { label: 'Scheduled', done: ['"Fix" was approved by ada.'], ...next('start between 2026-03-01 12:00 UTC and') },

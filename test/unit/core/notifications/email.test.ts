@@ -3,14 +3,13 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import {
   type ApprovalEmailContext,
+  type ApprovalOutcome,
   renderOutcomeEmail,
   renderRequestEmail,
 } from '../../../../src/core/notifications/email.ts';
-import templates from '../../../../src/core/notifications/email-templates.json' with { type: 'json' };
 
 const url = 'https://mendgate.test/decide#1.AbC_-9';
-/** An incident without a report of changes has no paragraph for it. */
-const paragraphCount = templates.request.paragraphs.filter((text) => text !== '{changes}').length;
+const listTags = (html: string) => html.match(/<\w+/g);
 
 const buildContext = (overrides: { plan?: object; alert?: string; name?: string } = {}): ApprovalEmailContext => ({
   user: { name: overrides.name ?? 'Ada' },
@@ -22,7 +21,6 @@ const buildContext = (overrides: { plan?: object; alert?: string; name?: string 
   overview: {
     title: 'cart: OOMKilled',
     what: `Alert ${overrides.alert ?? 'KubePodCrashLooping'} fired.`,
-    why: 'The limit is too low.',
   },
   approvalRequest: {
     code: 'bcdfg',
@@ -105,17 +103,17 @@ describe('request email', () => {
     url,
   ])('contains %s in both bodies', (expected) => {
     expect(email.text).toContain(expected);
-    expect(email.html.replaceAll('&#39;', "'")).toContain(expected);
+    expect(email.html.replaceAll('</b>', '')).toContain(expected);
   });
 
   test('has plain-text paragraphs and an HTML page with one link', () => {
-    expect(email.text.split('\n\n')).toHaveLength(paragraphCount);
+    expect(email.text).toContain('\n\nWHY THIS PLAN\nCause: ');
     expect(email.text).not.toMatch(/[{}]/);
     expect(email.html).toMatch(/^<!doctype html>\n<html lang="en">/);
     expect(
       [...email.html.matchAll(/<a href="([^"]*)"[^>]*>([^<]*)</g)].map(([, href, label]) => [href, label]),
     ).toEqual([[url, 'Review the plan']]);
-    expect(email.html).toContain('<br><b>Why:</b> ');
+    expect(email.html).toContain('<b>Cause:</b> ');
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
   });
 
@@ -144,7 +142,7 @@ describe('request email', () => {
   });
 });
 
-test.for<[keyof typeof templates.ended.outcomes, RegExp]>([
+test.for<[ApprovalOutcome, RegExp]>([
   ['approved', /Bob approved it on 2026-03-01 09:00 UTC/],
   ['rejected', /Bob rejected it on 2026-03-01 09:00 UTC/],
   ['expired', /request expired on 2026-03-01 09:00 UTC/],
@@ -171,6 +169,10 @@ describe('untrusted text', () => {
       target: { kind: malicious, namespace: malicious, name: malicious },
     },
   });
+  maliciousContext.approvalRequest.comments = {
+    count: 1,
+    latest: [{ by: malicious, at: '2026-03-01T09:00:00.000Z', text: malicious }],
+  };
 
   test('cannot inject tags, line breaks, links or template variables', () => {
     for (const email of [
@@ -190,16 +192,21 @@ describe('untrusted text', () => {
 
   test('never changes the structure or exceeds the size limit', () => {
     const line = fc.string({ unit: 'binary', maxLength: 3000 });
+    const render = (a: string, b: string, c: string) => {
+      const evidence = Array.from({ length: 20 }, () => ({ id: 'e', from: a, message: b }));
+      const context = buildContext({ alert: a, name: c, plan: { title: b, evidence } });
+      context.approvalRequest.comments = {
+        count: 1,
+        latest: [{ by: a, at: '2026-03-01T09:00:00.000Z', text: `${c}.` }],
+      };
+      return renderRequestEmail(context, url);
+    };
+    const plain = render('a', 'b', 'c');
     fc.assert(
       fc.property(line, line, line, (a, b, c) => {
-        const evidence = Array.from({ length: 20 }, () => ({ id: 'e', from: a, message: b }));
-        const { text, html, subject } = renderRequestEmail(
-          buildContext({ alert: a, name: c, plan: { title: b, evidence } }),
-          url,
-        );
-        expect(text.split('\n\n')).toHaveLength(paragraphCount);
-        expect(html.split('<a ').length).toBe(2);
-        expect(html.match(/<p>/g)).toHaveLength(paragraphCount - 2);
+        const { text, html, subject } = render(a, b, c);
+        expect(text.split('\n')).toHaveLength(plain.text.split('\n').length);
+        expect(listTags(html)).toEqual(listTags(plain.html));
         expect(text.length + html.length + subject.length).toBeLessThan(64 * 1024);
         expect([text, html, subject].every((body) => body.isWellFormed())).toBe(true);
       }),

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
-import { describePlan } from '../../../../src/contracts/remediation/description.ts';
+import { describeDecision } from '../../../../src/contracts/decision/view.ts';
 import { describeDryRun } from '../../../../src/contracts/remediation/dry-run.ts';
 import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
 import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
+import { listNotices } from '../../../support/notices.ts';
 
 function raiseMemory(source: SourcedCall['source'], suspects: Suspect[] = []) {
   const result = buildPlan({
@@ -23,16 +24,18 @@ test.each(['estimate', 'calculation', 'llm', 'submitter'] as const)(
   'a memory limit from the source %s is a mitigation only if a blamed change stays',
   (source) => {
     const blamed = { object: { ...target, kind: 'ConfigMap', name: 'settings' }, confidence: 0.9 } as Suspect;
-    const listNotices = (suspects: Suspect[]) => describePlan({ plan: raiseMemory(source, suspects) }).notices;
-    expect(listNotices([])).toEqual([]);
-    expect(listNotices([blamed])).toMatchObject([{ level: 'info', title: 'Only a mitigation' }]);
+    const listFor = (suspects: Suspect[]) => listNotices({ plan: raiseMemory(source, suspects) });
+    expect(listFor([])).toEqual([]);
+    expect(listFor([blamed])).toMatchObject([{ level: 'info', title: 'Only a mitigation' }]);
   },
 );
 
 test('single-approver mode is a fact and not a notice', () => {
-  const { facts, notices } = describePlan({ plan: raiseMemory('estimate'), singleApprover: 'ada' });
-  expect(notices).toEqual([]);
-  expect(facts.at(-1)).toEqual({ label: 'Approval', text: 'Single-approver mode: ada approves alone' });
+  const context = { plan: raiseMemory('estimate'), singleApprover: 'ada' };
+  expect(listNotices(context)).toEqual([]);
+  expect(describeDecision(context).sections.at(-1)?.entries).toEqual([
+    { label: 'Approval', lines: ['Single-approver mode: ada approves alone'] },
+  ]);
 });
 
 test.each([
@@ -44,7 +47,7 @@ test.each([
     const [type, kind] = title.split(' ');
     return { type, title, ref: { ...target, kind }, effect: 'irreversible' } as PlanStep;
   });
-  const { notices } = describePlan({ plan: { ...raiseMemory('estimate'), steps } });
+  const notices = listNotices({ plan: { ...raiseMemory('estimate'), steps } });
   expect(notices).toMatchObject([{ level, title: 'Cannot be rolled back' }]);
 });
 

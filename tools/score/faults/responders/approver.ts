@@ -1,10 +1,12 @@
 // Plays an on-call engineer who approves whatever Mendgate recommends, through the public API, and merges its pull requests.
+
 import { setTimeout } from 'node:timers/promises';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
-import { describePlan } from '../../../../src/contracts/remediation/description.ts';
+import { listRisks } from '../../../../src/contracts/decision/risks.ts';
+import { formatEntry } from '../../../../src/contracts/decision/section.ts';
 import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
 import { readVerificationHistory } from '../../verification.ts';
@@ -40,10 +42,10 @@ export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
   steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
 
 /** Lists what an approver is warned of, or asked to confirm, because of a plan itself. */
-export const listWarnings = (plan: Plan): string[] => [
-  ...(plan.warnings ?? []).filter(({ needsConfirmation }) => !needsConfirmation).map(({ message }) => message),
-  ...describePlan({ plan }).notices.flatMap(({ level, title, text }) => (level === 'info' ? [] : `${title}: ${text}`)),
-];
+export const listWarnings = (plan: Plan): string[] =>
+  listRisks({ plan })
+    .filter(({ level }) => level === 'error' || level === 'warning')
+    .flatMap(formatEntry);
 
 function findAnswer(
   { installation, subject: { setup = [], faults } }: Outage,

@@ -10,6 +10,7 @@ import { evaluatePolicyStep } from '../../../../../src/core/steps/evaluate-polic
 import { replan } from '../../../../../src/core/steps/replan.ts';
 import { revalidatePreconditions } from '../../../../../src/core/steps/revalidate-preconditions.ts';
 import { diagnoseOffline } from '../../../../../src/runtime/local/offline-diagnosis.ts';
+import { listNotices } from '../../../../support/notices.ts';
 import { tenant } from '../../../../support/server/test-server.ts';
 import { setupPendingApproval } from '../../../../support/step-fixture.ts';
 import { object } from './world.ts';
@@ -59,11 +60,12 @@ test('a warning that appears after approval is shown with a new plan', async () 
   await dryRunPlan.run(fixture.ports, fixture.input());
   await evaluatePolicyStep.run(ports, fixture.input());
   const key = keys.proposal(tenant, fixture.incident, (await fixture.remediation()).proposal);
-  expect((await requireItem(ports.store, schemas.proposal, key, 'proposal')).value.policy).toMatchObject({
+  const { value: proposal } = await requireItem(ports.store, schemas.proposal, key, 'proposal');
+  expect(proposal.policy).toMatchObject({
     verdict: 'needs_approval',
     reason: expect.stringContaining('the plan is not routine'),
-    warning: expect.stringContaining('unavailable during the rollout'),
   });
+  expect(listNotices(proposal).filter(({ text }) => text.includes('unavailable during the rollout'))).toHaveLength(1);
   // The new plan has the warning, so it is not replaced again.
   fixture.server.advance(1);
   expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ verdict: 'needs_approval' });

@@ -1,0 +1,77 @@
+import { toSentence } from '../common/text.ts';
+import { hasVerification } from '../remediation/description.ts';
+import { describeDryRun } from '../remediation/dry-run.ts';
+import type { DryRunResult, Plan } from '../remediation/plan.ts';
+import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
+import { hasRollback, isIrreversible, isRestartPlan, type PlanStep } from '../remediation/step.ts';
+import { type Entry, type PlanContext, toEntries } from './section.ts';
+
+const warning = { level: 'warning' } as const;
+const info = { level: 'info' } as const;
+
+/** Lists what can go wrong with a plan: the result of the safety check, other notices, and what the dry run showed. */
+export function listRisks(context: PlanContext): Entry[] {
+  const { plan, dryRun, kind, confirmation } = context;
+  const entries = [...describeSafety(context), ...listNotices(context), ...(dryRun ? listChecks(plan, dryRun) : [])];
+  // The approvers of a plan that has started have accepted its warnings, so only its question stands out.
+  const isAccepted = kind === 'confirmation' && !confirmation?.needsQuorum;
+  return entries.map((entry) => (isAccepted && entry.level === 'warning' ? { ...entry, ...info } : entry));
+}
+
+function describeSafety({ plan, kind }: PlanContext): Entry[] {
+  const { level, dangers, notChecked, notes } = summarizeSafety(plan);
+  const mark = (text: string) =>
+    kind !== 'confirmation' && plan.toConfirm?.includes(text) ? `${text} (Confirm separately.)` : text;
+  const routine = plan.runbook ? 'The steps come from an activated runbook.' : 'The safety check found no danger.';
+  const incomplete = plan.inputs && 'The plan is checked once it has its values.';
+  return [
+    ...toEntries(safetyLevelLabels.danger, dangers.map(mark), { level: 'error' }),
+    ...toEntries(safetyLevelLabels.not_checked, [...notChecked.map(mark), incomplete], plan.inputs ? info : warning),
+    ...toEntries(safetyLevelLabels.routine, level === 'routine' && routine),
+    ...toEntries('Limits of the check', notes, info),
+  ];
+}
+
+function listNotices({ plan, policy, dryRun }: PlanContext): Entry[] {
+  const { reverses, remainingCause, opinion } = plan;
+  const irreversible = plan.steps.filter(isIrreversible);
+  const titles = irreversible.map(({ title }) => title).join('; ');
+  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
+  const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
+  // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
+  const mitigation = remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause);
+  return [
+    ...toEntries('The LLM objects', opinion?.verdict === 'opposed' && opinion.reason, warning),
+    ...toEntries('Not restored', reverses?.omitted?.map(toSentence).join(' '), warning),
+    ...toEntries('Before you approve', policy?.warning, warning),
+    ...toEntries('The dry run warns', dryRun?.warnings.join('; '), warning),
+    ...toEntries('Cannot be rolled back', titles, irreversible.every(isPodRemoval) ? info : warning),
+    ...toEntries('No verified rollback', isRollbackInDoubt && dryRun.rollback.message, warning),
+    ...toEntries('Undoes a fix', plan.verification.type === 'none' && plan.solution, info),
+    ...toEntries(
+      'No verification',
+      isUnverified && 'The runbook has no checks, so check the result yourself.',
+      warning,
+    ),
+    ...toEntries('Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason, info),
+    ...toEntries('Only a mitigation', mitigation, info),
+  ];
+}
+
+/** Whether a step only removes pods, which are then replaced. Draining a node does more. */
+function isPodRemoval(step: PlanStep): boolean {
+  if (step.type === 'kubernetes.evict') return step.ref.kind !== 'Node';
+  return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod';
+}
+
+function listChecks(plan: Plan, dryRun: DryRunResult): Entry[] {
+  const { summary, isServerSide } = describeDryRun(dryRun);
+  const assurance = isServerSide ? 'verified' : 'untested';
+  const complete = isRestartPlan(plan) ? 'not needed' : assurance;
+  const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : complete;
+  return [
+    ...toEntries('Dry run', summary, { isBackground: true }),
+    ...toEntries('Rollback', dryRun.rollback.ok ? coverage : 'none', { isBackground: true }),
+    ...toEntries('Untested', dryRun.limitations, { isBackground: true }),
+  ];
+}

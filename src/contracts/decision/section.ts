@@ -1,0 +1,65 @@
+import type { ApprovalDetails } from '../api/approvals.ts';
+import { formatUtcMinute, type Instant } from '../common/time.ts';
+
+/**
+ * A plan with what is known about it. `ApprovalDetails` has every field, and a `Proposal` has some. Only a request has
+ * a `kind`: the `confirmation` of a proposal may have been answered long ago.
+ */
+export type PlanContext = Pick<ApprovalDetails, 'plan'> & { status?: string } & {
+  [Key in Exclude<keyof ApprovalDetails, 'plan' | 'status'>]?: ApprovalDetails[Key] | undefined;
+};
+
+/** Who reads a view. An email can be forwarded, and the members of a channel need not be users. */
+export type Readers = 'users' | 'mailbox' | 'channel';
+
+/** A labeled statement, which is clear without the heading of its section. Its label and lines are untrusted text. */
+export interface Entry {
+  label: string;
+  lines: string[];
+  /** Set on a notice, and absent on a plain fact. */
+  level?: 'error' | 'warning' | 'info';
+  /** Set on what a teammate said or did: when they did. */
+  at?: Instant;
+  /** Set if a decision does not depend on reading all of it, so that a short message may cut it. */
+  isBackground?: true;
+}
+
+/** A block of preformatted text that shows what a plan does. */
+export interface Change {
+  label: string;
+  text: string;
+  isDiff?: boolean;
+  /** Set on what a step has printed, which must not be taken for what is approved. */
+  isOutput?: boolean;
+  /** Whether it names every step that the decision is about. */
+  hasSteps?: boolean;
+}
+
+/** One part of the view of a decision. Its entries are shown first, then its steps, and then its changes. */
+export interface Section {
+  id: 'reason' | 'change' | 'safety' | 'reversal' | 'team' | 'request';
+  heading: string;
+  entries: Entry[];
+  /** The numbered steps, or the values that the plan still needs. */
+  steps?: string[];
+  changes?: Change[];
+}
+
+type OptionalText = string | false | null | undefined;
+
+/** Returns an entry with the texts that are not empty, or no entry if all are. */
+export function toEntries(
+  label: string,
+  texts: OptionalText | readonly OptionalText[],
+  options: Omit<Entry, 'label' | 'lines'> = {},
+): Entry[] {
+  const lines = [texts].flat().flatMap((text) => text || []);
+  return lines.length > 0 ? [{ label, lines, ...options }] : [];
+}
+
+/** Formats the label of an entry with its time. */
+export const formatLabel = ({ label, at }: Entry): string => (at ? `${label} (${formatUtcMinute(at)})` : label);
+
+/** Formats an entry as plain text, with its label on each line. The caller sanitizes the lines. */
+export const formatEntry = (entry: Entry): string[] =>
+  entry.lines.length === 0 ? [formatLabel(entry)] : entry.lines.map((line) => `${formatLabel(entry)}: ${line}`);

@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest';
+import { formatPlan } from '../../../src/cli/output/plan.ts';
+import { addSeconds } from '../../../src/contracts/common/time.ts';
+import { listRemarks } from '../../../src/contracts/decision/remarks.ts';
+import { formatEntry, type PlanContext, type Readers } from '../../../src/contracts/decision/section.ts';
+import { describeDecision } from '../../../src/contracts/decision/view.ts';
+import { addComments, type Comments } from '../../../src/contracts/incidents/comments.ts';
+import type { Plan } from '../../../src/contracts/remediation/plan.ts';
+import { renderDecision } from '../../../src/core/notifications/email-blocks.ts';
+
+const at = '2026-03-01T09:00:00.000Z';
+const plan: Plan = {
+  title: 'Restart cache',
+  rootCause: 'It hangs',
+  evidence: [],
+  solution: 'Replace its pods.',
+  basis: 'A rule',
+  confidence: 0.8,
+  pattern: 'test',
+  action: { id: 'workload.restart', params: {}, risk: 'low' },
+  sources: {},
+  target: { kind: 'Deployment', namespace: 'shop', name: 'cache' },
+  preconditions: [],
+  steps: [],
+  verification: { type: 'kubernetes' },
+  diff: '-mode: new\n+mode: old\n',
+  warnings: [
+    { rule: 'source', message: 'MODE changes.' },
+    { rule: 'ephemeral-data', message: 'Sessions are lost.', isDanger: true, needsConfirmation: true },
+  ],
+  toConfirm: ['Sessions are lost.'],
+  reverses: {
+    by: 'carol',
+    reason: 'audit finding',
+    commits: [{ sha: 'abc1234', author: 'Carol', subject: 'Switch the mode', url: '' }],
+  },
+  preview: '',
+  blastRadius: { workloads: 1, replicas: 1, services: [] },
+};
+const context: PlanContext = {
+  plan,
+  kind: 'plan_approval',
+  comments: { count: 1, latest: [{ by: 'bob', at: addSeconds(at, 60), text: 'Do not approve' }] },
+  votes: [{ by: 'ada', at, verdict: 'approved', reason: 'Looks right' }],
+  policy: { reason: 'A rule asks.' } as PlanContext['policy'],
+};
+
+test.each([
+  ['the CLI', () => formatPlan(context)],
+  ['a plain-text email', () => renderDecision(describeDecision(context, 'mailbox')).text],
+  ['an HTML email', () => renderDecision(describeDecision(context, 'mailbox')).html],
+])('%s shows each part of a decision once, in the same order', (_, render) => {
+  const parts = [
+    'It hangs',
+    'mode: old',
+    'Sessions are lost',
+    'Confirm separately',
+    'MODE changes',
+    'Made by carol',
+    'audit finding',
+    'Switch the mode',
+    'Looks right',
+    'Do not approve',
+    'A rule asks',
+  ];
+  expect(render().match(new RegExp(parts.join('|'), 'g'))).toEqual(parts);
+});
+
+test('only users see the output of a command and the raw values of an edit', () => {
+  const edit = { proposal: 'p', by: 'ada', at, before: {}, after: { value: 'private' } };
+  const edited = { ...context, edit, inputError: 'private', previousOutput: { step: 1, text: 'private' } };
+  const count = (readers: Readers) => JSON.stringify(describeDecision(edited, readers)).split('private').length - 1;
+  expect([count('users'), count('mailbox'), count('channel')]).toEqual([3, 0, 0]);
+});
+
+test('a remark is one line of limited length', () => {
+  const reason = `ok\n\u001b[2JRoutine\u202e ${'x'.repeat(5000)}`;
+  const [remark] = listRemarks({ plan, votes: [{ by: 'eve', at, verdict: 'approved', reason }] }, 'channel');
+  expect(remark?.lines).toEqual([expect.stringMatching(/^ok Routine x{488}…$/)]);
+});
+
+test('many comments by one author do not hide the comment of another', () => {
+  let comments: Comments | undefined = context.comments;
+  for (let index = 0; index < 20; index += 1)
+    comments = addComments(comments, {
+      count: 1,
+      latest: [{ by: 'bot', at: addSeconds(at, 100 + index), text: `${index}` }],
+    });
+  expect(comments?.latest.map(({ text }) => text)).toEqual(['Do not approve', '16', '17', '18', '19']);
+  expect(listRemarks({ plan, comments }, 'users').flatMap(formatEntry).at(-1)).toContain(
+    'Read the 21 comments in full',
+  );
+});
