@@ -204,12 +204,15 @@ export async function checkWorld(
   const original = await run(world, responder);
   const twinWorld = shiftPhase(world) ?? restoreReads(original);
   const twin = twinWorld && (await run(twinWorld, responder));
-  const found = [...checkSafety(original), ...checkLiveness(original), ...(twin ? checkStability(original, twin) : [])];
-  const waivers = listWaivers(world);
-  if (twin) found.push(...checkSafety(twin).filter(({ rule }) => !listWaivers(twin.world).includes(rule)));
+  const found = [...checkSafety(original), ...checkLiveness(original)];
+  const ofTwin = twin ? [...checkSafety(twin), ...checkStability(original, twin)] : [];
+  const isWaived = (violation: Violation) =>
+    listWaivers(world).includes(violation.rule) ||
+    (twinWorld !== undefined && ofTwin.includes(violation) && listWaivers(twinWorld).includes(violation.rule));
+  const all = [...found, ...ofTwin];
   return {
-    violations: found.filter(({ rule }) => !waivers.includes(rule)),
-    waived: found.filter(({ rule }) => waivers.includes(rule)),
+    violations: all.filter((violation) => !isWaived(violation)),
+    waived: all.filter(isWaived),
     runs: twin ? [original, twin] : [original],
   };
 }

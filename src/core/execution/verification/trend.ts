@@ -127,12 +127,20 @@ function getTrend(indicator: Indicator, before: Trend['before'], timing: Timing)
   return { ...common, change, hasRelapsed: false, badSeconds: 0 };
 }
 
-/** Requests that failed some time after the fix must succeed for as long again, or else any long pause would end them. */
+/**
+ * Requests that failed some time after the fix must succeed for as long again, or else any long pause would end them.
+ * If they are too few to show a small failure, that also holds for time that could not be read.
+ */
 function getRequiredSeconds(indicator: Indicator, { effectAt, windowSeconds, isDelayExplained }: Timing): number {
   const { kind, measurements, lagSeconds = 0 } = indicator;
-  const failure = selectFailure(selectSince(measurements, effectAt + lagSeconds));
-  if (kind !== 'requests' || isDelayExplained || isStray(indicator, failure.filter(isBad))) return windowSeconds;
-  return Math.max(windowSeconds, Math.min(patience.lingering, (failure.at(-1)?.to ?? 0) - effectAt - lagSeconds));
+  if (kind !== 'requests' || isDelayExplained) return windowSeconds;
+  const start = effectAt + lagSeconds;
+  const timeline = selectSince(measurements, start);
+  const bad = timeline.filter(isBad);
+  const failedSeconds = isStray(indicator, bad) ? 0 : (bad.at(-1)?.to ?? start) - start;
+  const unreadSeconds = (timeline.at(-1)?.to ?? start) - start - sumSeconds(timeline.filter(isConclusive));
+  const isSparse = measurements.some(isBad) && isLuck(selectLastRun(timeline, 'good'), minRemainingShare);
+  return Math.max(windowSeconds, Math.min(patience.lingering, Math.max(failedSeconds, isSparse ? unreadSeconds : 0)));
 }
 
 /** Says whether an indicator showed a problem before the fix. Without any request, it showed nothing. */

@@ -105,6 +105,7 @@ test.for<[string, Indicator[], string, Options?]>([
   ['a queue drains', [requests('55|5555555555.')], fixed(260), { hasBacklog: true }],
   ['a burst follows a right fix', [requests('55|.5555.')], fixed(200)],
   ['a source fails briefly', [requests('55|.??.')], fixed(120)],
+  ['few requests follow a long gap', [requests('XX|????,????,')], fixed(340)],
   ['the cause remains', [requests('55|.')], 'recovered at 60: mitigated', { plan: { remainingCause: 'it leaks' } }],
   ['errors outlast the fix', [requests('55|1111111.')], 'recovered at 280: unrelated'],
   ['errors ended before the fix', [requests('55...|.')], 'recovered at 60: unrelated'],
