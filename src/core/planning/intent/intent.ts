@@ -56,7 +56,7 @@ export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
   const intent = mark
     ? toMarkedIntent(mark)
     : (suspect.intent ?? findIntent(cluster, suspect, { parts, changed, reason }));
-  const commits = selectReleaseCommits(cluster.commits ?? [], suspect);
+  const commits = selectReleaseCommits(cluster, suspect);
   return {
     ...suspect,
     ...(intent && { intent }),

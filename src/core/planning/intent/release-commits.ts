@@ -1,13 +1,22 @@
 import type { Commit, CommitRange } from '../../../contracts/changes/commits.ts';
 import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { toTargetKey } from '../../evidence/format.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** The incident lists the older commits. */
 const maxCommits = 5;
 
 /** Selects the newest commits of a release: those that Argo CD or Flux applied, and those of the versions that it deployed. */
-export function selectReleaseCommits(ranges: readonly CommitRange[], suspect: Suspect): Commit[] {
-  const { object, commit, laterCommits = [] } = suspect;
+export function selectReleaseCommits(cluster: ClusterState, suspect: Suspect): Commit[] {
+  const { object, at } = suspect;
+  const { commits: ranges = [] } = cluster;
+  if (ranges.length === 0) return [];
+  // A change that a model names comes without its commit, which the history has.
+  const recorded = listDifferences(cluster, object.namespace).find(
+    (change) => change.at === at && toTargetKey(change.target) === toTargetKey(object),
+  );
+  const { commit, laterCommits = [] } = { ...recorded, ...suspect };
   const hashes = commit ? [commit, ...laterCommits] : [];
   // Another namespace can belong to another project.
   const own = ranges.filter(({ workload }) => workload.namespace === object.namespace);

@@ -21,6 +21,7 @@ import { getDesiredState } from '../../../../src/core/evidence/changes/desired-s
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { addIntent } from '../../../../src/core/planning/intent/intent.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { deriveId } from '../../../../src/core/platform/store/hash.ts';
@@ -98,7 +99,7 @@ function investigate({
   );
   const plan = selected && 'plan' in selected ? selected.plan : undefined;
   const optional = finding?.actions.filter(({ onRequest }) => onRequest).map(({ message }) => message);
-  return { finding, plan, optional, fixes: fixes.map(({ message }) => message) };
+  return { record, finding, plan, optional, fixes: fixes.map(({ message }) => message) };
 }
 
 const readsSettings = { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } };
@@ -1085,6 +1086,9 @@ describe('what a team says about a release that crashes', () => {
       ...plan,
       reverses: { ...plan?.reverses, commits: ['abc1234ff', 'aaa1111'].map(toCommit) },
     });
+    const state = createClusterState(release(history, { commits }).record);
+    const namedByModel = { object: front, fields: [upgrade], at: at(610), confidence: 0 };
+    expect(addIntent(state, namedByModel).commits).toHaveLength(2);
   });
 });
 
