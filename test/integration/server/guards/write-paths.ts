@@ -244,7 +244,9 @@ async function activate(server: GuardedServer, source: string): Promise<void> {
 /** Starts a server with the runbook `failover`, in which a request to `/fail` fails. */
 export async function startWithRunbook(fields: object) {
   const server = await startGuardedServer({ scenario: 'demo-healthy' });
-  const api = await startApi((request) => (request === 'POST /fail' ? undefined : { ok: true }));
+  const api = await startApi((request): unknown =>
+    request === 'POST /fail' ? undefined : { ok: api.listWrites().length > 0 },
+  );
   await administer(server, 'PUT', '/connections/main', { ...api.spec, readOnly: false });
   const verification = [{ name: 'Healthy', http: { url: '/health' }, expect: 'result.json.ok' }];
   const match = { alerts: ['PrimaryDown'] };

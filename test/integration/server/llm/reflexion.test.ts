@@ -250,7 +250,7 @@ test('a simulated reflection stores nothing', async () => {
 });
 
 test('a failed runbook is followed by the next match, which comes first the next time', async () => {
-  const api = await startApi((request) => ({ ok: !request.includes('/alpha') }));
+  const api = await startApi((): object => ({ ok: api.requests.includes('POST /beta') }));
   const server = await startRunbookServer();
   await server.connect(api.spec);
   for (const name of ['alpha', 'beta']) {
