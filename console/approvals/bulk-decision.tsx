@@ -67,18 +67,6 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
       onDismiss={onClose}
       closeAriaLabel="Close"
       header={`${verb} these ${requests.length} plans?`}
-      footer={
-        <Box float="right">
-          <SpaceBetween direction="horizontal" size="xs">
-            <Button variant="link" onClick={onClose} disabled={mutation.isPending}>
-              Cancel
-            </Button>
-            <Button variant="primary" loading={mutation.isPending} onClick={() => mutation.mutate()}>
-              {verb} {requests.length} plans
-            </Button>
-          </SpaceBetween>
-        </Box>
-      }
     >
       <SpaceBetween size="m">
         {verdict === 'approved' && (
@@ -99,6 +87,14 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
         <FormField label="Reason (optional)" description="Recorded with your name in the audit log of each incident.">
           <Textarea value={reason} rows={2} onChange={({ detail }) => setReason(detail.value.slice(0, 2000))} />
         </FormField>
+        <div className="mg-dialog-buttons">
+          <Button variant="link" onClick={onClose} disabled={mutation.isPending}>
+            Cancel
+          </Button>
+          <Button variant="primary" loading={mutation.isPending} onClick={() => mutation.mutate()}>
+            {verb} {requests.length} plans
+          </Button>
+        </div>
       </SpaceBetween>
     </Modal>
   );

@@ -240,7 +240,7 @@ function listVotes(
   const own = decisions.filter((item) => item.approvalRequest === id).sort((a, b) => (a.at < b.at ? -1 : 1));
   const votes = [
     ...approvals.map((user) => own.findLast(({ by, verdict }) => by === user && verdict === 'approved')),
-    own.findLast(({ verdict, reason }) => verdict === 'need_more_info' && reason?.trim() === question?.trim()),
+    own.findLast(({ verdict, reason }) => verdict === 'need_more_info' && reason === question),
     own.findLast(({ verdict }) => verdict === 'rejected'),
   ].filter((vote) => vote !== undefined);
   return votes.length > 0 ? votes.map(({ by, at, verdict, reason }) => ({ by, at, verdict, reason })) : undefined;

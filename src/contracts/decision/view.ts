@@ -3,6 +3,7 @@ import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { formatCount } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
+import { opinionLabel } from '../llm/opinion.ts';
 import { getHost, getPlanRisk, type ShownRisk } from '../remediation/description.ts';
 import { describeSteps, listAllSteps, needsManualCommit, type Plan } from '../remediation/plan.ts';
 import { type SafetyLevel, summarizeSafety } from '../remediation/safety.ts';
@@ -67,12 +68,17 @@ function listReasons(context: PlanContext, readers: Readers): Entry[] {
   // A solution can quote evidence. That of an undo is listed with the risks.
   const showsSolution = readers !== 'channel' && plan.verification.type !== 'none';
   return [
-    ...toEntries('Cause', plan.opinion?.verdict === 'recommended' ? plan.opinion.reason : plan.rootCause),
+    ...toEntries('Cause', describeCause(plan)),
     ...toEntries('Fix', showsSolution && plan.solution, { isBackground: true }),
     ...toEntries('Severity', severity),
     ...toEntries('Origin', describeOrigin(context)),
     ...toEntries('Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts), { level: 'info' }),
   ];
+}
+
+function describeCause({ opinion, origin, rootCause }: Plan): string {
+  if (opinion?.verdict === 'recommended') return `${opinion.reason} (${opinionLabel})`;
+  return origin === 'llm' ? `${rootCause} (${opinionLabel})` : rootCause;
 }
 
 function describeOrigin({ plan, submittedBy, submitterToken: token, askedBy }: PlanContext): string | undefined {

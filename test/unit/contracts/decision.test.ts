@@ -5,6 +5,7 @@ import { listRemarks } from '../../../src/contracts/decision/remarks.ts';
 import { formatEntry, type PlanContext, type Readers } from '../../../src/contracts/decision/section.ts';
 import { describeDecision } from '../../../src/contracts/decision/view.ts';
 import { addComments, type Comments } from '../../../src/contracts/incidents/comments.ts';
+import { opinionLabel } from '../../../src/contracts/llm/opinion.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { renderDecision } from '../../../src/core/notifications/email-blocks.ts';
 
@@ -71,6 +72,11 @@ test('only users see the output of a command and the raw values of an edit', () 
   const edited = { ...context, edit, inputError: 'private', previousOutput: { step: 1, text: 'private' } };
   const count = (readers: Readers) => JSON.stringify(describeDecision(edited, readers)).split('private').length - 1;
   expect([count('users'), count('mailbox'), count('channel')]).toEqual([3, 0, 0]);
+});
+
+test("a model's cause is labeled as its opinion", () => {
+  expect(formatPlan({ plan: { ...plan, origin: 'llm' } })).toContain(`It hangs (${opinionLabel})`);
+  expect(formatPlan({ plan })).not.toContain(opinionLabel);
 });
 
 test('a remark is one line of limited length', () => {
