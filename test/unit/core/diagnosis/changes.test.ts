@@ -434,6 +434,7 @@ describe('a release', () => {
     }));
     const { plan } = investigate({ ...broken, objects, changes });
     expect(plan && listNotices({ plan }).map(({ text }) => text)).toEqual([
+      expect.stringMatching(/^This undoes only a part of the release/),
       expect.stringMatching(
         /^No error names the change.* No database migration.* Whether image \S+ exists is not known/,
       ),
