@@ -3,9 +3,15 @@
 
 import type { Span } from '../../../../contracts/common/spans.ts';
 
+/** The partition, service, Region and account of an ARN. Source: the IAM identifiers reference. */
+const arnStart = /\barn:aws[a-z-]{0,10}:[a-z\d-]{1,40}:[a-z\d-]{0,30}:(?:\d{12}|aws)?:/;
+/** The common resource types that a colon separates from the name. Source: the Service Authorization Reference. */
+const arnType = /(?:(?:alarm|cluster|db|execution|function|layer|log-group|secret|snapshot|stateMachine):)?/;
+/** A name ends at a colon. What follows is judged like any other text, because it can be the password of `NAME:PASSWORD`. */
+const arnName = /[\w./*-]{1,1000}(?![\w./*!@#$%^+-])/;
+
 const publicForms = [
-  // An ARN. Source: the IAM identifiers reference.
-  /\barn:aws[a-z-]{0,10}:[a-z\d-]{1,40}:[a-z\d-]{0,30}:(?:\d{12}|aws)?:[\w./:*-]{1,1000}(?![\w./:*!@#$%^+-])/,
+  new RegExp(arnStart.source + arnType.source + arnName.source),
   // The IDs of a Cognito user pool and of a multi-Region KMS key.
   /(?<![\w+-])(?:[a-z]{2}(?:-[a-z]{3,9}){1,2}-\d_[A-Za-z\d]{9}|mrk-[\da-f]{32})(?![\w!@#$%^*+-])/,
   // The end of a name such as `Shop-OrdersTable315BB997-1QW8ZK3T0XJ5N`: the CDK's hash, and CloudFormation's suffix.
