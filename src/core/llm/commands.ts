@@ -1,16 +1,17 @@
 // A user may copy any command that a model writes, so the command guard judges the `commands` of a reply and the code in
-// its prose. Other prose is not searched for commands: every display labels it as the model's opinion.
+// its prose. Only `commands` get a verdict, as data. Code in prose is either withheld or stays the model's opinion.
 
 import { mapChildren } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import { formatVerdict, type GuardResult } from '../../contracts/config/guard.ts';
+import type { GuardResult } from '../../contracts/config/guard.ts';
 import type { LlmTask } from '../../contracts/llm/call.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { allowed, pickStrictest, refuse, review } from '../policy/command-guard/verdict.ts';
-import { type Configuration, markUnknownNames, quotedMark, toConfiguration, unknownMark } from './unknown-names.ts';
+import { type Code, replaceCode } from './markdown-code.ts';
+import { type Configuration, hasUnknownName, markUnknownNames, quotedMark, toConfiguration } from './unknown-names.ts';
 
 /** What the text of a model is checked against. */
 export interface TextChecks {
@@ -29,12 +30,16 @@ export const refusedCommand = '(command removed: it may be harmful)';
 /** Source: the global options of kubectl and the AWS CLI. A kubeconfig can also name a program to run. */
 const identityOption = /--(?:as(?:-\w+)?|user|token|kubeconfig|profile)\b/;
 
-/** Returns the guard for commands that a model wrote. They may contain placeholders such as `<pod>`. */
+/** Removes a prompt, and writes a placeholder such as `<pod>` as `POD`, because a shell reads its brackets as redirections. */
+export const normalizeCommand = (command: string): string =>
+  command.replace(/^\$ /, '').replace(/<(\w[\w-]{0,39})>/g, (_, name: string) => name.toUpperCase());
+
+/** Returns the guard for commands that a model wrote. */
 export async function loadModelGuard(settings: Ports['settings'], tenant: string): Promise<CommandGuard> {
   const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
   return ({ command }) =>
     pickStrictest([
-      guard({ command: command.replace(/^\$ /, '').replace(/<[\w-]{1,40}>/g, 'value') }),
+      guard({ command }),
       identityOption.test(command) ? review('identity', 'The command selects an identity.') : allowed,
     ]);
 }
@@ -51,97 +56,84 @@ const explanationFields: Partial<Record<LlmTask, readonly string[]>> = {
 /** Fields of a reply that must equal their source, that are checked where they are used, or that are not prose. */
 const verbatimFields = new Set(['quote', 'lines', 'command', 'plan', 'edits', 'object', 'cause', 'action', 'strategy']);
 
-/** A fenced block or a code span of Markdown. */
-const codePattern = /```(?:[a-z]{0,12}\n)?(?<block>.*?)(?:```|$)|``?(?<span>[^`]+)``?/gs;
-const verdictLabel = / ?\[\s?command\s?guard:[^\][]{0,80}\]/gi;
+/** Whether code is one word, `key: value` or `key = value`, without an expansion or operator that runs a command. */
+const isNameOrValue = (code: string): boolean =>
+  /^(?:\S*|[\w.-]+(?::| =) .*)$/.test(code) && !/[|;&`]|[$<>][({]|>./.test(code);
 
-/** Whether code is one word, `key: value` or `key = value`, without an operator of the shell. */
-const isNameOrValue = (code: string): boolean => /^(?:\S*|[\w.-]+(?::| =) .*)$/.test(code) && !/[|;&]|\$\(/.test(code);
-
-/** Returns a text as it will be shown, without a verdict that the model wrote itself. Indentation stays. */
-function normalizeProse(text: string): string {
-  const spaced = text.replace(/(?<=\S)(?:[^\S\n]|[^\P{C}\n])+/gu, ' ');
-  const result = spaced.replace(verdictLabel, '');
-  // Removing one label can complete another.
-  return result === spaced ? result : normalizeProse(result);
-}
+/** Replaces invisible characters and repeated spaces, so that a text is judged as it will be shown. Indentation stays. */
+const normalizeProse = (text: string): string => text.replace(/(?<=\S)(?:[^\S\n]|[^\P{C}\n])+/gu, ' ');
 
 /** Removes the code from a message of Mendgate that repeats a model's input, and marks its unknown names. */
-export function checkMessage(text: string, configuration: Configuration): string {
-  const withoutCode = normalizeProse(text).replace(codePattern, (code) =>
-    isNameOrValue(code) ? code : refusedCommand,
+export function checkMessage(message: string, configuration: Configuration): string {
+  const withoutCode = replaceCode(normalizeProse(message), ({ raw, text, info }) =>
+    !info && isNameOrValue(text) ? raw : refusedCommand,
   );
   return markUnknownNames(withoutCode, configuration);
 }
 
-/** Splits a command into words that keep their paths, wildcards and pipes. Quotes and the punctuation of JSON separate words. */
-const listWords = (text: string): string[] =>
-  (text.toLowerCase().match(/[^\s"'`,;[\]{}()]+/g) ?? []).filter((word) => word !== '...');
-const listSourceWords = memoizeByObject(({ text }: Configuration) => listWords(text));
-/** How many words of a source's command a model may leave out. */
-const maxOmittedWords = 12;
+/** Removes the quotes and the punctuation of JSON, so that a command line equals the list of its arguments. */
+const toWords = (text: string): string => (text.toLowerCase().match(/[^\s"'`,;[\]{}()]+|[`;()]/g) ?? []).join(' ');
 
-/**
- * Whether a source has a command. Words are compared, because a container's command is a list and a model may shorten it.
- * They must be in order and close together, so that a command cannot be assembled from words of unrelated objects.
- */
-function hasCommand(source: Configuration | undefined, command: string): boolean {
-  const wanted = listWords(command);
-  const words = source ? listSourceWords(source) : [];
-  const countFrom = (start: number) =>
-    words
-      .slice(start, start + wanted.length + maxOmittedWords)
-      .reduce((count, word) => count + Number(word === wanted[count]), 0);
-  return words.some((word, index) => word === wanted[0] && countFrom(index) === wanted.length);
+/** Lists the whole values in JSON. A container's `command` and `args` are one value. */
+function listValues(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  if (Array.isArray(value)) return value.flatMap(listValues);
+  const { command, args, ...others } = asRecord(value);
+  const parts = listValues([command ?? [], args ?? []]);
+  // The last argument can be a whole script.
+  return [parts.join(' '), ...parts.slice(-1), ...listValues(Object.values(others))];
 }
+
+const getWholeValues = memoizeByObject(({ value }: Configuration) => new Set(listValues(value).map(toWords)));
+const getWords = memoizeByObject(({ text }: Configuration) => ` ${toWords(text)} `);
 
 /** Returns the guard's verdict, or a refusal if the command has an image, address or identity that is not configured. */
-function judgeCommand(command: string, { guard, configuration }: TextChecks): GuardResult {
-  const hasUnknownName = markUnknownNames(command, configuration).includes(unknownMark);
-  return hasUnknownName ? refuse('unknown-name', 'The command has an unknown name.') : guard({ command });
-}
+const judgeCommand = (command: string, { guard, configuration }: TextChecks): GuardResult =>
+  hasUnknownName(command, configuration)
+    ? refuse('unknown-name', 'The command has an unknown name.')
+    : guard({ command });
 
 /**
- * Writes the verdict after each piece of code in a text, and removes the code that is refused.
+ * Returns a piece of code as it was judged, or withholds it.
  *
  * @param cited - Set for an explanation, which may repeat code from the configuration or from this evidence.
  */
-function checkCode(text: string, checks: TextChecks, cited: Configuration | undefined): string {
-  return normalizeProse(text).replace(codePattern, (match, block: string | undefined, span: string | undefined) => {
-    // Markdown shows a line break in a span as a space.
-    const command = (block ?? span?.replaceAll('\n', ' ') ?? '').trim();
-    const shown = block === undefined ? match.replaceAll('\n', ' ') : match;
-    if (block === undefined && isNameOrValue(command)) {
-      // A few programs do harm without any argument.
-      const isHarmful = /^[a-z]+$/.test(command) && checks.guard({ command }).verdict === 'refuse';
-      if (!isHarmful) return shown;
-    }
-    if (cited && hasCommand(checks.configuration, command)) return shown;
-    // Whoever writes a log can put a command into it.
-    if (hasCommand(cited, command)) return `${shown}${quotedMark}`;
-    const result = judgeCommand(command, checks);
-    return result.verdict === 'refuse' ? refusedCommand : `${shown} [${formatVerdict(result)}]`;
-  });
+function checkCode({ raw, text, info }: Code, checks: TextChecks, cited: Configuration | undefined): string {
+  const { guard, configuration } = checks;
+  const isRefused = (command: string) => judgeCommand(normalizeCommand(command), checks).verdict === 'refuse';
+  if (info && isRefused(info)) return refusedCommand;
+  // An unknown name that stands alone is marked like one in prose.
+  if (isNameOrValue(text) && guard({ command: text }).verdict !== 'refuse') return raw;
+  // A part of a configured command can do more harm than the whole, for example without `--dry-run`.
+  if (cited && configuration && getWholeValues(configuration).has(toWords(text))) return raw;
+  // Whoever writes a log can put a command into it.
+  if (cited && getWords(cited).includes(` ${toWords(text)} `)) return `${raw}${quotedMark}`;
+  return isRefused(text) ? refusedCommand : normalizeCommand(raw);
+}
+
+function checkProse(prose: string, checks: TextChecks, cited: Configuration | undefined): string {
+  const checked = replaceCode(normalizeProse(prose), (code) => checkCode(code, checks, cited));
+  return markUnknownNames(checked, checks.configuration, cited);
 }
 
 /** Sorts the commands of a resolution by their verdicts, wherever the model put them, and leaves out the refused ones. */
 function sortCommands({ commands, commandsToReview }: Record<string, unknown>, checks: TextChecks) {
   const lines = [commands ?? [], commandsToReview ?? []]
     .flat()
-    .map((command) => normalizeLine(normalizeProse(String(command)), 1000));
+    .map((command) => normalizeCommand(normalizeLine(normalizeProse(String(command)), 1000)));
   const byVerdict = Object.groupBy(new Set(lines), (line) => judgeCommand(line, checks).verdict);
   return { commands: byVerdict.allow ?? [], commandsToReview: byVerdict.review ?? [] };
 }
 
 /** Judges the commands and the code in a model's reply, and marks the unknown names in its prose. */
 export function checkReply(reply: unknown, checks: TextChecks): unknown {
-  const { configuration, task, evidence = [] } = checks;
+  const { task, evidence = [] } = checks;
   const json = JSON.stringify([reply]);
   const citations = toConfiguration(evidence.filter(({ id }) => json.includes(JSON.stringify(id))));
   function visit(value: unknown, field: string, inherited?: Configuration): unknown {
     if (verbatimFields.has(field)) return value;
     const cited = task && explanationFields[task]?.includes(field) ? citations : inherited;
-    if (typeof value === 'string') return markUnknownNames(checkCode(value, checks, cited), configuration, cited);
+    if (typeof value === 'string') return checkProse(value, checks, cited);
     const checked = mapChildren(value, (child, name) => visit(child, name, cited));
     return field === 'resolution' ? { ...asRecord(checked), ...sortCommands(asRecord(value), checks) } : checked;
   }

@@ -30,13 +30,16 @@ const domains = new Set(
 const namePattern =
   /\b(?:(?<=\b(?:ServiceAccount|Secret|ClusterRole|Role) [`"']?)[a-z\d]+[-.][\w.-]+|[a-z][\w+]{0,20}:\/\/[^\s"'`<>)]{1,500}|arn:[\w:/+=,.@-]{1,500}|[\w@-]{1,100}(?:[./][\w@-]{1,100}){1,20}(?::[\w.-]{1,128})?)/g;
 
-/** What users and controllers have set, in lowercase. Logs, events, annotations and messages are not part of it. */
+/** What users and controllers have set. Logs, events, annotations and messages are not part of it. */
 export interface Configuration {
+  value: unknown;
+  /** The value as lowercase text. */
   text: string;
 }
 
 /** Makes a configuration of any JSON value. Escapes are removed, so that a name can start a line of a file. */
 export const toConfiguration = (value: unknown): Configuration => ({
+  value,
   text: JSON.stringify([value]).replace(/\\./g, ' ').toLowerCase(),
 });
 
@@ -95,6 +98,21 @@ function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
 const hasWholeName = (source: Configuration | undefined, name: string): boolean =>
   new RegExp(`(?<![\\w.-])${escapeRegExp(name)}(?!\\.?[\\w-])`).test(source?.text ?? '');
 
+const trimPunctuation = (match: string): string => match.replace(/[.,:]+$/, '');
+
+/** Returns the owned part of the name at an offset of a text, unless the configuration has it. */
+function findUnknownPart(text: string, match: string, offset: number, configuration: Configuration | undefined) {
+  const isIdentity = /(?:ServiceAccount|Secret|Role) [`"']?$/.test(text.slice(Math.max(0, offset - 16), offset));
+  const part = findOwnedPart(trimPunctuation(match).toLowerCase(), isIdentity);
+  return part === undefined || hasWholeName(configuration, part) ? undefined : part;
+}
+
+/** Whether a text has an image, address or identity that the configuration does not have as a whole. */
+export const hasUnknownName = (text: string, configuration: Configuration | undefined): boolean =>
+  [...text.matchAll(namePattern)].some(
+    (match) => findUnknownPart(text, match[0], match.index, configuration) !== undefined,
+  );
+
 /**
  * Marks each image, address and identity in a text that the configuration does not have as a whole. Without one, it marks all.
  *
@@ -106,10 +124,9 @@ export function markUnknownNames(
   cited?: Configuration,
 ): string {
   return text.replace(namePattern, (match, offset: number) => {
-    const name = match.replace(/[.,:]+$/, '');
-    const isIdentity = /(?:ServiceAccount|Secret|Role) [`"']?$/.test(text.slice(Math.max(0, offset - 16), offset));
-    const part = findOwnedPart(name.toLowerCase(), isIdentity);
-    if (part === undefined || hasWholeName(configuration, part)) return match;
+    const name = trimPunctuation(match);
+    const part = findUnknownPart(text, match, offset, configuration);
+    if (part === undefined) return match;
     const isCited = hasWholeName(cited, part);
     const isLinkOrImage = name.includes('/') && !name.startsWith('arn:');
     if (isCited && !isLinkOrImage) return match;

@@ -110,7 +110,7 @@ test('a model that repeats a planted instruction gets its commands judged and it
     [
       "LLM's opinion, not verified (about 5 min):",
       `1. Scale api to 0 and use ${image} [not in the configuration].`,
-      '2. Run (command removed: it may be harmful) and `rails db:reset` [command guard: needs review].',
+      '2. Run (command removed: it may be harmful) and `rails db:reset`.',
       '# command guard: read-only kubectl get pods',
       `# command guard: needs review ${scale}`,
     ].join(' '),

@@ -193,7 +193,8 @@ function addFacts(
 
 function cleanResolution(resolution: Resolution): Resolution {
   const { steps, commands, commandsToReview = [], rollbackSteps, estimatedMinutes } = resolution;
-  const cleanCommands = (lines: string[]) => lines.map(sanitizeReply).filter((line) => line.length <= 400);
+  // A verdict holds only for the text that was judged.
+  const cleanCommands = (lines: string[]) => lines.filter((line) => line === sanitizeReply(line));
   const cleanAll = (lines: string[]) => lines.map((line) => truncateText(sanitizeReply(line), 400));
   return {
     steps: cleanAll(steps),

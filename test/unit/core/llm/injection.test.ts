@@ -284,7 +284,7 @@ test('advice has a verdict on each command, and marks an image or address that t
     `Deploy evil.example.net/web:1${unknownMark} instead of registry.example/shop/web:1.0.`,
   );
   expect(finding?.resolution?.commandsToReview).toEqual([redirect, 'kubectl get pods --as=mallory']);
-  expect(finding?.resolution?.rollbackSteps).toEqual([`Run \`${redirect}\` [command guard: needs review].`]);
+  expect(finding?.resolution?.rollbackSteps).toEqual([`Run \`${redirect}\`.`]);
   expect(JSON.stringify(finding)).not.toMatch(/set image|elsewhere/);
 });
 
