@@ -4,7 +4,7 @@ import type { Chunk } from '../../contracts/knowledge/document.ts';
 import { getHeading } from '../../contracts/knowledge/text.ts';
 import { joinSections } from '../knowledge/page.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
-import { loadModelGuard, normalizeCommand, refusedCommand } from '../llm/commands.ts';
+import { loadModelGuard, refusedCommand, toShownCommand } from '../llm/commands.ts';
 import { buildIdSchema } from '../llm/structured-output.ts';
 import { toConfiguration } from '../llm/unknown-names.ts';
 import { listCommands, type PageCommand } from './commands.ts';
@@ -108,7 +108,7 @@ export async function requestInstructions(
     const chunk = passages.get(source);
     if (chunk === undefined) return [];
     if (command === '') return [{ phase, text, chunk }];
-    if (guard({ command: normalizeCommand(command) }).verdict === 'refuse')
+    if (guard({ command: toShownCommand(command) }).verdict === 'refuse')
       return [{ phase, text: `${text} ${refusedCommand}`, chunk }];
     return [{ phase, text, chunk, command: omitPrompts(command) }];
   });

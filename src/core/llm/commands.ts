@@ -31,7 +31,7 @@ export const refusedCommand = '(command removed: it may be harmful)';
 const identityOption = /--(?:as(?:-\w+)?|user|token|kubeconfig|profile)\b/;
 
 /** Removes a prompt, and writes a placeholder such as `<pod>` as `POD`, because a shell reads its brackets as redirections. */
-export const normalizeCommand = (command: string): string =>
+export const toShownCommand = (command: string): string =>
   command.replace(/^\$ /, '').replace(/<(\w[\w-]{0,39})>/g, (_, name: string) => name.toUpperCase());
 
 /** Returns the guard for commands that a model wrote. */
@@ -100,7 +100,7 @@ const judgeCommand = (command: string, { guard, configuration }: TextChecks): Gu
  */
 function checkCode({ raw, text, info }: Code, checks: TextChecks, cited: Configuration | undefined): string {
   const { guard, configuration } = checks;
-  const isRefused = (command: string) => judgeCommand(normalizeCommand(command), checks).verdict === 'refuse';
+  const isRefused = (command: string) => judgeCommand(toShownCommand(command), checks).verdict === 'refuse';
   if (info && isRefused(info)) return refusedCommand;
   // An unknown name that stands alone is marked like one in prose.
   if (isNameOrValue(text) && guard({ command: text }).verdict !== 'refuse') return raw;
@@ -108,7 +108,7 @@ function checkCode({ raw, text, info }: Code, checks: TextChecks, cited: Configu
   if (cited && configuration && getWholeValues(configuration).has(toWords(text))) return raw;
   // Whoever writes a log can put a command into it.
   if (cited && getWords(cited).includes(` ${toWords(text)} `)) return `${raw}${quotedMark}`;
-  return isRefused(text) ? refusedCommand : normalizeCommand(raw);
+  return isRefused(text) ? refusedCommand : toShownCommand(raw);
 }
 
 function checkProse(prose: string, checks: TextChecks, cited: Configuration | undefined): string {
@@ -120,7 +120,7 @@ function checkProse(prose: string, checks: TextChecks, cited: Configuration | un
 function sortCommands({ commands, commandsToReview }: Record<string, unknown>, checks: TextChecks) {
   const lines = [commands ?? [], commandsToReview ?? []]
     .flat()
-    .map((command) => normalizeCommand(normalizeLine(normalizeProse(String(command)), 1000)));
+    .map((command) => toShownCommand(normalizeLine(normalizeProse(String(command)), 1000)));
   const byVerdict = Object.groupBy(new Set(lines), (line) => judgeCommand(line, checks).verdict);
   return { commands: byVerdict.allow ?? [], commandsToReview: byVerdict.review ?? [] };
 }
