@@ -45,6 +45,7 @@ export const SafetyRuleId = z.enum([
   'partial-revert',
   'replicas',
   'interruption',
+  'surge',
   'heap',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
@@ -71,6 +72,8 @@ export const SafetyWarning = z.strictObject({
   isDanger: z.literal(true).optional(),
   /** Set if the approver must confirm it separately. It is then also in the plan's `toConfirm`. */
   needsConfirmation: z.literal(true).optional(),
+  /** Set if an owner has reviewed the effect, by activating its runbook. It then does not prevent automatic approval. */
+  isReviewed: z.literal(true).optional(),
 });
 export type SafetyWarning = z.infer<typeof SafetyWarning>;
 nameSchema({ SafetyWarning }, 'A risk that the safety check found in a plan.');
@@ -102,3 +105,7 @@ export function summarizeSafety({ warnings = [], unchecked = [], inputs }: Check
   if (dangers.length > 0) return { level: 'danger', ...summary };
   return { level: notChecked.length > 0 || inputs !== undefined ? 'not_checked' : 'routine', ...summary };
 }
+
+/** Lists the warnings that a human has yet to judge, and that therefore prevent automatic approval. */
+export const listOpenWarnings = ({ warnings = [] }: CheckedParts): SafetyWarning[] =>
+  warnings.filter(({ isReviewed }) => !isReviewed);

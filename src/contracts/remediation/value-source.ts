@@ -46,10 +46,10 @@ const descriptions: Record<ValueSource, string> = {
 export const describeSource = (source: ValueSource): string => descriptions[source];
 
 /**
- * Whether values from a source are known to be safe in themselves: a rule derived them, they are from just before the
+ * Whether values from a source need no separate confirmation: a rule derived them, they are from just before the
  * blamed release or Mendgate's own write, or an activated runbook has them.
  */
-export const isDerived = (source: ValueSource): boolean =>
+export const isTrusted = (source: ValueSource): boolean =>
   ['history', 'state', 'linked', 'calculation', 'estimate', 'default', 'typo', 'runbook'].includes(source);
 
 /** Whether the resource itself has had the values from a source. */

@@ -8,7 +8,7 @@ import {
   SequenceStep,
   sequenceActionId,
 } from '../../contracts/remediation/sequence.ts';
-import { isDerived, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
+import { isTrusted, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import { listChangedFields, listFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
@@ -95,7 +95,7 @@ function joinSources(object: KubeObject, earlier: ValueSources = {}, later: Valu
   const isPosition = (id: string) => id.includes('.#');
   if (![earlier, later].every((sources) => Object.keys(sources).some(isPosition))) return joined;
   const sources = [earlier, later].flatMap(Object.entries).flatMap(([id, source]) => (isPosition(id) ? source : []));
-  const source = sources.find((item) => item === 'llm') ?? sources.find((item) => !isDerived(item)) ?? sources[0];
+  const source = sources.find((item) => item === 'llm') ?? sources.find((item) => !isTrusted(item)) ?? sources[0];
   const positions = [...Object.keys(joined), ...listFields(object).keys()].filter(isPosition);
   return { ...joined, ...Object.fromEntries(positions.map((id) => [id, source])) };
 }

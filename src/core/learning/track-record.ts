@@ -4,6 +4,7 @@ import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts
 import { findReason, historyReasons, planReasons } from '../../contracts/remediation/approval-reasons.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { decide } from '../policy/decide.ts';
@@ -54,7 +55,7 @@ export async function loadTrackRecord(store: Store, proposal: Proposal, episodes
 }
 
 function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): string | undefined {
-  if (plan.warnings) return planReasons.warning;
+  if (listOpenWarnings(plan).length > 0) return planReasons.warning;
   if (plan.opinion && plan.opinion.verdict !== 'missing') return planReasons.opinion;
   return findReason(historyReasons, {
     remembered: plan.strategy?.reason === 'remembered',

@@ -1,5 +1,5 @@
 import type { AwsEvidence, AwsReference } from '../../contracts/aws/evidence.ts';
-import { AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
+import { AwsRef, awsKinds, formatAwsRef } from '../../contracts/aws/resources.ts';
 import { FieldDiff } from '../../contracts/changes/change.ts';
 import { listOtherParts } from '../../contracts/changes/revert.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
@@ -72,7 +72,7 @@ export async function fetchAwsPlanningState(
   return evidence;
 }
 
-/** Reads what the safety check needs for a plan that is already built. Returns undefined if its steps refer to nothing. */
+/** Reads what the safety check needs for a plan that is already built. Returns undefined if it needs nothing. */
 export async function fetchAwsStepState(
   aws: Aws,
   { steps }: Plan,
@@ -83,9 +83,12 @@ export async function fetchAwsStepState(
     .flatMap(({ ref, change }) =>
       listChangeReferences(ref.kind, change).map((reference) => ({ object: ref, reference })),
     );
-  if (references[0] === undefined) return undefined;
-  const others = references.map(({ object }) => AwsRef.parse(object));
-  const { aws: evidence } = await collectAwsState(aws, { resource: references[0].object, others, at, session });
+  // The task definition of a service shows whether it keeps data.
+  const services = steps.map(({ ref }) => ref).filter(({ kind }) => kind === awsKinds.service);
+  const resources = [...references.map(({ object }) => object), ...services];
+  if (resources[0] === undefined) return undefined;
+  const others = resources.map((resource) => AwsRef.parse(resource));
+  const { aws: evidence } = await collectAwsState(aws, { resource: resources[0], others, at, session });
   if (evidence !== undefined) await lookUpReferences(aws, evidence, references, session);
   return evidence;
 }

@@ -19,7 +19,7 @@ import { patchActionId, sequenceActionId } from '../../contracts/remediation/seq
 import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import {
   attributeValues,
-  isDerived,
+  isTrusted,
   type ValueSource,
   type ValueSources,
 } from '../../contracts/remediation/value-source.ts';
@@ -46,7 +46,7 @@ import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
 import { addsConsumers, listMitigations } from './mitigation.ts';
 import { findOpinion } from './opinions.ts';
-import { recognizeRestore } from './restored-values.ts';
+import { type DraftedCall, recognizeRestore } from './restored-values.ts';
 import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
 /** The finding, selected action and cluster state that a plan is built from. */
@@ -102,9 +102,9 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   )
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };
   const context = { target: call.target ?? analysis.object, cluster, guardrails };
-  const draft =
-    call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, call, context);
-  if ('refused' in draft) return draft;
+  const drafted = draftCall(action, options, context);
+  if ('refused' in drafted) return drafted;
+  const { draft } = drafted;
   const stale = isFromLlm ? findUnvalidatedEdit(analysis, call, draft.writes) : undefined;
   if (stale !== undefined) return { refused: stale };
   const isUnmanaged = survivesReconciliation(action.id) || context.target.kind === 'Node';
@@ -115,14 +115,14 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
       draft,
     };
 
-  const assembled = assemblePlan(options, action, draft, manager);
+  const assembled = assemblePlan(options, action, drafted, manager);
   const checked = checkPlan(assembled, options);
   if ('refused' in checked) {
     const { refused, is } = checked;
     return { refused, ...(is === 'manual' && { draft }), ...(is === 'unsafe' && { unsafe: draft.title }) };
   }
-  const drafted = checkDraftedSteps(assembled, guardrails);
-  if (!drafted.ok) return { refused: drafted.message };
+  const stepCheck = checkDraftedSteps(assembled, guardrails);
+  if (!stepCheck.ok) return { refused: stepCheck.message };
 
   const warnings = [...(checked.plan.warnings ?? []), ...(isFromLlm ? warnOfUnlinked(analysis) : [])];
   const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
@@ -151,6 +151,14 @@ export const createEmptyAnalysis = (object: Target, cause: AnalysisResult['cause
   failureStats: { restarts: 0, longestGapSeconds: 0 },
 });
 
+/** Drafts a call. The sources of its values are part of the result, because they depend on what it writes. */
+function draftCall(action: Action, options: BuildPlanOptions, context: ActionContext): DraftedCall | ActionRefusal {
+  const { action: call } = options;
+  const draft =
+    call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, call, context);
+  return 'refused' in draft ? draft : recognizeRestore(call, draft, options);
+}
+
 function draftInputRequest(action: Action, call: SourcedCall, context: ActionContext): ActionDraft {
   // These can be drafted without the value, and their own titles say nothing about the change.
   const pending = [patchActionId, sequenceActionId].includes(action.id) && draftAction(action, call, context);
@@ -178,18 +186,17 @@ export const llmNotice = 'An LLM chose this change: check the evidence and the d
 function assemblePlan(
   options: BuildPlanOptions,
   action: Action,
-  drafted: ActionDraft,
+  { call, draft, release }: DraftedCall,
   manager: ResourceManager | undefined,
 ): Plan {
-  const { analysis, cluster, affected = [], otherFaults = [] } = options;
-  const { call, draft, release } = recognizeRestore(options.action, drafted, { analysis, cluster });
+  const { analysis, affected = [], otherFaults = [] } = options;
   const { object, cause } = analysis;
   const suspect = findSuspect(analysis, call);
   const origin = getOrigin(analysis);
   const sources = listSources({ ...options, action: call });
   // One entered parameter can shape every field that an action writes. These two record the source of each field.
   const entered = [patchActionId, sequenceActionId].includes(action.id) ? [] : Object.values(sources);
-  const steps = toSteps(draft, entered.find((source) => !isDerived(source)) ?? call.source);
+  const steps = toSteps(draft, entered.find((source) => !isTrusted(source)) ?? call.source);
   const rollback = describeRollback(steps);
   const reverses = describeReversal(analysis, call, draft, release);
   const remainingCause = findRemainingCause(analysis, call, draft);

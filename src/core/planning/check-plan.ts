@@ -2,7 +2,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { isDerived, isRestored } from '../../contracts/remediation/value-source.ts';
+import { isRestored, isTrusted } from '../../contracts/remediation/value-source.ts';
 import type { ActionRefusal } from '../actions/action.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
@@ -47,7 +47,9 @@ export function checkPlan(
   const [refusal] = refusals;
   if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
   // A sound change becomes a command for the user, which nobody confirms.
-  const ifSound = warnings.some(({ rule, needsConfirmation }) => rule === 'unknown-effect' && needsConfirmation)
+  const ifSound = warnings.some(
+    ({ rule, needsConfirmation }) => ['unknown-effect', 'interruption'].includes(rule) && needsConfirmation,
+  )
     ? 'restricted'
     : 'manual';
   const check = checkGuardrails(plan, guardrails);
@@ -65,7 +67,7 @@ export function checkPlan(
   const isLossy = ({ effect, ref }: PlanStep) =>
     effect === 'reversible' && lossy.some((resource) => toTargetKey(resource) === toTargetKey(ref));
   const { warnings: _warnings, toConfirm: _toConfirm, unchecked: _unchecked, ...rest } = plan;
-  const hasNewValue = listEffects(plan).some(({ field, source }) => field && !isDerived(source) && !isRestored(source));
+  const hasNewValue = listEffects(plan).some(({ field, source }) => field && !isTrusted(source) && !isRestored(source));
   // A rollback ends an outage, but it does not bring back data or undo a disclosure.
   const isLasting = lossy.length > 0 || warnings.some(({ rule, isDanger }) => rule === 'access' && isDanger);
   const raisesRisk = hasNewValue && isLasting && plan.action.risk !== 'critical';
@@ -89,10 +91,13 @@ export function findNewObjection(
   approved: Pick<Plan, 'warnings'>,
 ): string | undefined {
   if ('refused' in result) return `the safety check now refuses the plan: ${result.refused}`;
-  const isSeen = ({ rule, needsConfirmation, isDanger }: SafetyWarning) =>
+  const isSeen = ({ rule, needsConfirmation, isDanger, isReviewed }: SafetyWarning) =>
     approved.warnings?.some(
       (other) =>
-        other.rule === rule && (other.needsConfirmation || !needsConfirmation) && (other.isDanger || !isDanger),
+        other.rule === rule &&
+        (other.needsConfirmation || !needsConfirmation) &&
+        (other.isDanger || !isDanger) &&
+        (isReviewed || !other.isReviewed),
     );
   const warning = result.plan.warnings?.find((item) => !isSeen(item));
   return warning && `the safety check has a new warning, so the plan needs a new approval: ${warning.message}`;

@@ -16,21 +16,28 @@ import { hasPlaceholder, isVariable } from '../platform/common/redaction.ts';
  */
 export function renderDiff(write: Write): string {
   const { object } = write;
+  const masker = createMasker(createPseudonymizer());
+  const mask = (value: unknown) => masker.json(value, '');
   if (write.verb === 'patch') {
     const paths = write.changes.map((change) => parsePointer(change.path) ?? []);
-    return renderFields(object, pickPaths(object, paths), pickPaths(applyChanges(object, write.changes), paths));
+    // Whole lists are masked, because a secret in a container's `args` can follow its flag in `command`.
+    const lists = paths.map(cutAtList);
+    const pick = (version: KubeObject) => pickPaths(mask(pickPaths(version, lists)), paths);
+    return renderFields(object, pick(object), pick(applyChanges(object, write.changes)));
   }
-  if (write.verb === 'create') return renderFields(object, undefined, object);
+  if (write.verb === 'create') return renderFields(object, undefined, mask(object));
   const removed = (write.verb === 'evict' && write.pods) || [object];
-  return renderFields(object, removed.map(formatObjectRef), undefined);
+  return renderFields(object, mask(removed.map(formatObjectRef)), undefined);
+}
+
+function cutAtList(path: readonly string[]): readonly string[] {
+  const end = path.findIndex((key) => /^\d+$/.test(key));
+  return end < 0 ? path : path.slice(0, end);
 }
 
 function renderFields(object: KubeObject, oldFields: unknown, newFields: unknown): string {
-  const masker = createMasker(createPseudonymizer());
   const previous = new Map<string, string>();
-  const [before, after] = [oldFields, newFields].map((fields) =>
-    toYaml(hideVariables(masker.json(fields, ''), previous)),
-  );
+  const [before, after] = [oldFields, newFields].map((fields) => toYaml(hideVariables(fields, previous)));
   const name = formatObjectRef(object);
   // The excerpts are small, so show all context. This makes clear which container a line belongs to.
   return createTwoFilesPatch(name, name, before ?? '', after ?? '', 'current', 'planned', {

@@ -1,21 +1,20 @@
-// Whether a value is restored is a fact about that value, whichever action writes it and whoever proposed it.
+// Compares a draft with the state before each suspected release, and gives the values that it restores the source
+// `history` or `earlier`, whichever action writes them and whoever proposed them.
 
 import { listChangedValues } from '../../contracts/aws/changes.ts';
 import type { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
+import { type ReleasePart, toBlamedField } from '../../contracts/changes/revert.ts';
 import { likelySuspect, listParts, restOfRelease, type Suspect } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type SourcedCall } from '../../contracts/remediation/plan.ts';
-import { isDerived, type ValueSource } from '../../contracts/remediation/value-source.ts';
+import { isTrusted, type ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
 import { isReleaseMetadata } from '../actions/safety/effects/describe-edit.ts';
-import {
-  compareLines,
-  type FieldEdit,
-  listFieldEdits,
-  type Replacement,
-} from '../actions/safety/effects/field-edits.ts';
+import { compareLines, type FieldEdit, listFieldEdits } from '../actions/safety/effects/field-edits.ts';
+import { isCommandWord } from '../actions/safety/effects/quoting.ts';
+import { describeSurroundings, findReservedKind } from '../actions/safety/effects/reserved.ts';
 import { getWrittenObject, isEdit } from '../actions/sequence.ts';
 import { findAwsView } from '../evidence/aws/view.ts';
 import { isPosition, isWithin, listFields } from '../evidence/changes/fields.ts';
@@ -27,7 +26,7 @@ import { isJsonEqual } from '../platform/common/json.ts';
 import { hasPlaceholder } from '../platform/common/redaction.ts';
 
 /** A call and its draft, in which each restored value has its true source. */
-interface Recognized {
+export interface DraftedCall {
   call: SourcedCall;
   draft: ActionDraft;
   /** Set if the draft does nothing but undo this release, or a part of it. */
@@ -36,32 +35,68 @@ interface Recognized {
 
 /** A model's own confidence blames nothing, because only the evidence gives a reason. */
 const isBlamed = ({ confidence, reason }: Suspect): boolean => confidence >= likelySuspect && reason !== undefined;
-const getSource = (release: Suspect): ValueSource => (isBlamed(release) ? 'history' : 'earlier');
 
 /** Finds the values that a model, a submitter or a user chose, and that are those from just before a suspected release. */
 export function recognizeRestore(
   call: SourcedCall,
   draft: ActionDraft,
   { analysis, cluster }: { analysis: AnalysisResult; cluster: ClusterState },
-): Recognized {
-  if (isDerived(call.source) && getOrigin(analysis) === 'rules') return { call, draft };
-  const releases = (analysis.suspects ?? []).toSorted((a, b) => Number(isBlamed(b)) - Number(isBlamed(a)));
-  const release = releases.find((item) => onlyRestores(draft, item, cluster));
-  if (release === undefined)
-    return { call, draft: { ...draft, writes: draft.writes.map((write) => attributeFields(write, releases)) } };
-  const source = isDerived(call.source) ? call.source : getSource(release);
+): DraftedCall {
+  if (isTrusted(call.source) && getOrigin(analysis) === 'rules') return { call, draft };
+  const candidates = (analysis.suspects ?? [])
+    .map((release) => ({ release, source: chooseSource(draft, release, cluster) }))
+    .sort((a, b) => rank(b) - rank(a));
+  const undone = candidates.find(({ release }) => onlyRestores(draft, listParts(release), cluster));
+  if (undone === undefined)
+    return {
+      call,
+      draft: { ...draft, writes: draft.writes.map((write) => attributeFields(write, candidates, cluster)) },
+    };
+  const { release } = undone;
+  const source = isTrusted(call.source) ? call.source : undone.source;
   return {
     call: { ...call, source },
     draft: { ...draft, writes: draft.writes.map(({ fieldSources: _, ...write }) => ({ ...write, source })) },
-    release: leavesPart(draft, release) ? { ...release, isPartial: true, omitted: [restOfRelease] } : release,
+    release: undoesAll(draft, listParts(release), cluster)
+      ? release
+      : { ...release, isPartial: true, omitted: [restOfRelease] },
   };
 }
 
-function attributeFields(write: Write, releases: readonly Suspect[]): Write {
-  const sources = (releases.length > 0 ? listEdits(write) : []).flatMap((edit) => {
-    const release = releases.find((item) => isRestoredEdit(write, edit, item));
-    const known = write.fieldSources?.[edit.id];
-    return release && !(known && isDerived(known)) ? [[edit.id, getSource(release)] as const] : [];
+/** A suspected release, and the source of any value that the draft restores from before it. */
+interface Candidate {
+  release: Suspect;
+  source: ValueSource;
+}
+
+const rank = ({ release, source }: Candidate): number => Number(isBlamed(release)) + Number(source === 'history');
+
+/** Undoing a part of a release creates a new state, so it is trusted only if the evidence blames exactly that part. */
+function chooseSource(draft: ActionDraft, release: Suspect, cluster: ClusterState): ValueSource {
+  if (!isBlamed(release)) return 'earlier';
+  const parts = listParts(release);
+  if (undoesAll(draft, parts, cluster)) return 'history';
+  const blamed = listBlamedParts(release);
+  if (!onlyRestores(draft, blamed, cluster) || !undoesAll(draft, blamed, cluster)) return 'earlier';
+  const composesCommand = draft.writes.some((write) =>
+    listEdits(write).some((edit) => isCommand(write, edit, cluster) && !isRestoredWhole(write, edit, parts)),
+  );
+  return composesCommand ? 'earlier' : 'history';
+}
+
+function listBlamedParts(release: Suspect): ReleasePart[] {
+  const isNamed = (field: FieldDiff) => release.blamedFields?.some((item) => isJsonEqual(item, toBlamedField(field)));
+  return listParts(release)
+    .map(({ object, fields = [] }) => ({ object, fields: fields.filter(isNamed) }))
+    .filter(({ fields }) => fields.length > 0);
+}
+
+/** Records the source of each restored field of a write, in a draft that also does something else. */
+function attributeFields(write: Write, candidates: readonly Candidate[], cluster: ClusterState): Write {
+  const sources = (candidates.length > 0 ? listEdits(write) : []).flatMap((edit) => {
+    const match = candidates.find(({ release }) => isRestoredEdit(write, edit, listParts(release), cluster));
+    const known = write.fieldSources?.[edit.id] ?? write.source;
+    return match && !(known && isTrusted(known)) ? [[edit.id, match.source] as const] : [];
   });
   return sources.length > 0
     ? { ...write, fieldSources: { ...write.fieldSources, ...Object.fromEntries(sources) } }
@@ -71,16 +106,21 @@ function attributeFields(write: Write, releases: readonly Suspect[]): Write {
 const listEdits = (write: Write): FieldEdit[] =>
   write.verb === 'patch' ? listFieldEdits(write.object, getWrittenObject(write)) : [];
 
-function onlyRestores({ writes, steps = [] }: ActionDraft, release: Suspect, cluster: ClusterState): boolean {
+/** Whether a draft writes nothing but values from before these changes. */
+function onlyRestores(
+  { writes, steps = [] }: ActionDraft,
+  parts: readonly ReleasePart[],
+  cluster: ClusterState,
+): boolean {
   const isRestoringWrite = (write: Write) => {
     const edits = listEdits(write);
     // A restart that loads a restored ConfigMap belongs to its revert.
     if (edits.length === 0) return write.verb === 'patch' && write.rollBackLast === true;
-    return edits.every((edit) => isRestoredEdit(write, edit, release));
+    return edits.every((edit) => isRestoredEdit(write, edit, parts, cluster));
   };
   const isRestoringStep = (step: (typeof steps)[number]) => {
     if (step.type !== 'aws.change') return false;
-    const earlier = revert(findAwsView(cluster, step.ref)?.settings, step.ref, release);
+    const earlier = revert(findAwsView(cluster, step.ref)?.settings, listChanges(parts, step.ref));
     return listChangedValues(step.change).every(
       ({ path, after }) => earlier && isJsonEqual(getField(earlier, path), after),
     );
@@ -88,89 +128,81 @@ function onlyRestores({ writes, steps = [] }: ActionDraft, release: Suspect, clu
   return writes.length + steps.length > 0 && writes.every(isRestoringWrite) && steps.every(isRestoringStep);
 }
 
-/** Returns an object as it was before a release, or undefined if the release did not change it. */
-function revert<T>(object: T, resource: Resource, release: Suspect): T | undefined {
-  const canBeRestored = (field: FieldDiff) => !hasPlaceholder(field.before ?? null) && isInEffect(object, field);
-  const fields = listParts(release)
-    .flatMap((part) => (toTargetKey(part.object) === toTargetKey(resource) && part.fields) || [])
-    .filter(canBeRestored);
-  const result = revertFields(object, fields);
-  return fields.length > 0 && result.is === 'reverted' ? result.object : undefined;
-}
-
-function leavesPart({ writes, steps = [] }: ActionDraft, release: Suspect): boolean {
-  return listParts(release).some(({ object, fields = [] }) => {
+/** Whether a draft leaves nothing of these changes, apart from the metadata of a release. It may do more than that. */
+function undoesAll({ writes, steps = [] }: ActionDraft, parts: readonly ReleasePart[], cluster: ClusterState): boolean {
+  return parts.every(({ object, fields = [] }) => {
     const write = writes.find((item) => isEdit(item) && toObjectKey(item.object) === toTargetKey(object));
     if (write !== undefined) {
-      const left = listFieldEdits(getWrittenObject(write), revert(write.object, object, release) ?? write.object);
-      return left.some((edit) => !isReleaseMetadata(edit, new Set()));
+      const made = listEdits(write);
+      const isMade = ({ id, after }: FieldEdit) => made.some((edit) => edit.id === id && edit.after === after);
+      const needed = listFieldEdits(write.object, revert(write.object, listChanges(parts, object)) ?? write.object);
+      return needed.every((edit) => isMade(edit) || isReleaseMetadata(edit, cluster, object));
     }
     const values = steps
       .filter((step) => step.type === 'aws.change')
       .filter(({ ref }) => toTargetKey(ref) === toTargetKey(object))
       .flatMap(({ change, details = [] }) => [...listChangedValues(change), ...details]);
-    return values.length < Math.max(1, fields.length);
+    return values.length >= Math.max(1, fields.length);
   });
 }
 
-function isRestoredEdit(write: Write, edit: FieldEdit, release: Suspect): boolean {
-  const earlier = revert(write.object, toTarget(write.object), release);
+const listChanges = (parts: readonly ReleasePart[], resource: Resource): FieldDiff[] =>
+  parts.filter(({ object }) => toTargetKey(object) === toTargetKey(resource)).flatMap(({ fields = [] }) => fields);
+
+/** Returns an object as it would be without some changes, or undefined if none of them can be undone. */
+function revert<T>(object: T, changes: readonly FieldDiff[]): T | undefined {
+  const fields = changes.filter((field) => !hasPlaceholder(field.before ?? null) && isInEffect(object, field));
+  const result = revertFields(object, fields);
+  return fields.length > 0 && result.is === 'reverted' ? result.object : undefined;
+}
+
+const isCommand = ({ object }: Write, edit: FieldEdit, cluster: ClusterState): boolean =>
+  findReservedKind(edit, describeSurroundings({ cluster, getAfter: cluster.get }, toTarget(object))) === 'command';
+
+const isRestoredEdit = (write: Write, edit: FieldEdit, parts: readonly ReleasePart[], cluster: ClusterState): boolean =>
+  isRestoredWhole(write, edit, parts) || undoesHunks(write, edit, parts, cluster);
+
+/** Whether the whole value that an edit belongs to is as it was before these changes. */
+function isRestoredWhole(write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean {
+  const earlier = revert(write.object, listChanges(parts, toTarget(write.object)));
   if (earlier === undefined) return false;
-  const versions = { present: write.object, planned: getWrittenObject(write), earlier };
-  const unit = findUnit(edit, versions);
-  const [present = [], planned = [], old = []] = Object.values(versions).map((object) => listFieldsAt(object, unit));
-  const toValues = (fields: typeof old) =>
-    Object.fromEntries(fields.map(({ path, text }) => [JSON.stringify(path), text]));
-  // Only the order of a list differs, which its fields do not show.
-  if (isJsonEqual(toValues(present), toValues(planned))) return false;
-  if (isJsonEqual(toValues(planned), toValues(old))) return true;
-  // Only a text or a list of words can be restored in part.
-  const isText = [...present, ...planned, ...old].every(({ schema }) => schema === edit.schema);
-  // The mark tells the end of a word from a line break in it.
-  const toText = (fields: typeof old) => fields.map(({ text }) => `${text}\0`).join('\n');
-  return isText && planned.length > 0 && restoresLines(toText(present), toText(planned), toText(old));
+  const paths = locateWholeValue(edit, write.object, earlier);
+  const planned = readFields(getWrittenObject(write), paths);
+  // If the fields are the same as now, only the order of a list differs.
+  return isJsonEqual(planned, readFields(earlier, paths)) && !isJsonEqual(planned, readFields(write.object, paths));
 }
 
-const listFieldsAt = (object: KubeObject, prefix: FieldPath) =>
-  [...listFields(object).values()].filter(({ path }) => isWithin(path, prefix));
+/** Returns the text of each field within these paths, by its ID. */
+function readFields(object: KubeObject, paths: readonly FieldPath[]): Record<string, string> {
+  const fields = [...listFields(object)].filter(([, field]) => paths.some((path) => isWithin(field.path, path)));
+  return Object.fromEntries(fields.map(([id, { text }]) => [id, text]));
+}
 
-/**
- * Returns the path of what must be restored as a whole: a list whose elements have only positions, or something that
- * the release added or removed. A container without its security context, for example, has never existed.
- */
-function findUnit(
-  { path, schema }: FieldEdit,
-  { present, earlier }: Record<'present' | 'earlier', KubeObject>,
-): FieldPath {
-  const kinds = schema.split('.');
+/** Returns the paths of the fields that have a meaning only together with the edited one. */
+function locateWholeValue(edit: FieldEdit, present: KubeObject, earlier: KubeObject): FieldPath[] {
+  const { path, schema } = edit;
   for (const [index, key] of path.entries()) {
-    if (isPosition(key)) return path.slice(0, index);
+    if (isPosition(key)) {
+      const list = path.slice(0, index);
+      return isCommandWord(edit) ? [list, list.with(-1, 'command'), list.with(-1, 'args')] : [list];
+    }
+    // A container that the release added, for example, has never existed without its security context.
     const prefix = path.slice(0, index + 1);
-    const isInBoth = [present, earlier].every((object) => listFieldsAt(object, prefix).length > 0);
-    if (kinds[index] === '*' && !isInBoth) return prefix;
+    const isElement = schema.split('.')[index] === '*';
+    const lacksElement = (object: KubeObject) => Object.keys(readFields(object, [prefix])).length === 0;
+    if (isElement && [present, earlier].some(lacksElement)) return [prefix];
   }
-  return path;
+  return [path];
 }
 
-/** Whether a text takes back some of the changed lines, each in its place, and has no other edit. */
-function restoresLines(present: string, planned: string, earlier: string): boolean {
-  const compare = (before: string, after: string) => compareLines({ before, after });
-  const count = (edits: readonly Replacement<string>[]) =>
-    edits.flatMap(({ removed, added }) => [...removed, ...added]).length;
-  const [made, left, all] = [compare(present, planned), compare(planned, earlier), compare(present, earlier)];
-  return count(made) + count(left) === count(all) && made.every((edit) => all.some((whole) => isPartOf(edit, whole)));
-}
-
-/** A line that replaced another must not just be removed, because its setting would then have neither value. */
-function isPartOf(edit: Replacement<string>, whole: Replacement<string>): boolean {
-  if (isJsonEqual(edit, whole)) return true;
-  if (whole.added.length === 0 || whole.removed.length === 0)
-    return (
-      edit.removed.every((line) => whole.removed.includes(line)) &&
-      edit.added.every((line) => whole.added.includes(line))
-    );
-  return (
-    edit.removed.length === edit.added.length &&
-    edit.removed.every((line, index) => whole.added[whole.removed.indexOf(line)] === edit.added[index])
-  );
+/** Whether an edit of a text undoes some of the recorded hunks, each as a whole, and does nothing else. */
+function undoesHunks(write: Write, edit: FieldEdit, parts: readonly ReleasePart[], cluster: ClusterState): boolean {
+  const hunks = listChanges(parts, toTarget(write.object)).filter(({ context }) => context !== undefined);
+  const readWithout = (changes: FieldDiff[]) => listFields(revert(write.object, changes)).get(edit.id)?.text;
+  const undone = hunks.filter((hunk) => !isInEffect(getWrittenObject(write), hunk));
+  if (edit.after === undefined || readWithout(undone) !== edit.after) return false;
+  if (!isCommand(write, edit, cluster)) return true;
+  // The history records adjacent assignments separately, but in a script they are one hunk.
+  const scriptHunks = compareLines({ before: edit.before, after: readWithout(hunks) });
+  return compareLines(edit).every((made) => scriptHunks.some((hunk) => isJsonEqual(made, hunk)));
 }

@@ -12,6 +12,7 @@ import {
   type Risk,
 } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
 import { hasRollback, isIrreversible } from '../../contracts/remediation/step.ts';
 import { listEffects } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
@@ -90,7 +91,9 @@ export function buildPolicyFacts(input: {
     .flatMap((ids) => (ids.length > 0 ? ids : plan.action.id));
   // A final step needs approval like any irreversible one, but no policy expects a rollback for it.
   const irreversible = listAllSteps(plan).some(({ effect }) => effect === 'irreversible' || effect === 'lossy');
-  const warnings = (plan.warnings ?? []).filter((item) => !item.needsConfirmation).map(({ message }) => message);
+  const warnings = listOpenWarnings(plan)
+    .filter((item) => !item.needsConfirmation)
+    .map(({ message }) => message);
   const hasNothingToUndo = plan.steps.length > 0 && !plan.steps.some(hasRollback);
   const origin = isLlmPlan ? 'llm' : (plan.origin ?? 'rules');
   return {

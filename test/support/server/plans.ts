@@ -19,6 +19,9 @@ export function withSteps(ports: Ports, edit: StepEditor): Ports {
     // A plan that is proposed again, or that undoes another, already has its steps.
     if (value.previousLapse !== undefined || value.plan.action.id === 'fix.undo') return write;
     const plan = { ...value.plan, steps: await edit(value.plan.steps, await ports.clusters.open('demo', 'reader')) };
+    // Planning would have shown what the added steps write, and the check before execution expects that.
+    if (plan.steps.length > value.plan.steps.length)
+      plan.warnings = [...(plan.warnings ?? []), { rule: 'setting', message: 'This also changes a Service.' }];
     return createItem(schemas.proposal, key, { ...value, plan, planHash: computePlanHash(plan) });
   };
   const write = async (writes: readonly Write[]) => ports.store.write(await Promise.all(writes.map(rewrite)));

@@ -7,7 +7,11 @@ import { defineAwsAction } from './define.ts';
 const Size = z.strictObject({ desired: z.int().min(1) });
 
 function checkGrowth(current: number, desired: number, { maxSize }: Guardrails['aws']): ActionRefusal | undefined {
-  if (desired <= current) return { refused: `the desired size is already ${current}` };
+  if (desired < current)
+    return {
+      refused: `this action only adds capacity, and ${desired} is below the desired size of ${current}: scale down manually`,
+    };
+  if (desired === current) return { refused: `the desired size is already ${current}` };
   return desired > maxSize ? { refused: `${desired} exceeds the guardrail aws.maxSize of ${maxSize}` } : undefined;
 }
 

@@ -5,7 +5,6 @@ import { redactText } from '../../platform/common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';
 import { access } from './rules/access.ts';
-import { setting } from './rules/application-settings.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { dataRules } from './rules/data.ts';
 import { dependency } from './rules/dependencies.ts';
@@ -21,10 +20,12 @@ import { recreation } from './rules/recreation.ts';
 import { reference } from './rules/references.ts';
 import { renderedEffects } from './rules/rendered-effects.ts';
 import { replacement } from './rules/replacement.ts';
+import { interruption } from './rules/restarts.ts';
 import { restriction } from './rules/restriction.ts';
 import { retention } from './rules/retention.ts';
 import { rollbackRules } from './rules/rollbacks.ts';
 import { saturation } from './rules/saturation.ts';
+import { setting } from './rules/settings.ts';
 import { source } from './rules/sources.ts';
 import { statefulRules } from './rules/stateful.ts';
 import { unknownEffect } from './rules/unknown-effects.ts';
@@ -57,6 +58,7 @@ export const safetyRules: readonly SafetyRule[] = [
   retention,
   pendingEdits,
   ...statefulRules,
+  interruption,
   setting,
 ];
 
@@ -67,6 +69,7 @@ export interface SafetyResult {
   warnings: SafetyWarning[];
   /** Why the plan should not be recommended, if there is a reason. It is also among the warnings. */
   advice?: string;
+  /** The limits of the check, which do not affect the level. */
   unchecked: string[];
   /** The resources whose steps can lose data. */
   lossy: Resource[];
@@ -91,7 +94,7 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
     advice = [],
     confirmation = [],
     warning = [],
-    unchecked = [],
+    note = [],
   } = Object.groupBy(objections, ({ level }) => level);
   const rank = ({ isDanger }: Objection) => Number(isDanger === true);
   const toConfirm = toWarnings([...advice, ...confirmation].sort((a, b) => rank(b) - rank(a)));
@@ -113,7 +116,7 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
       ...toWarnings(settings, maxListedSettings),
     ],
     ...(advice[0] && { advice: advice[0].message }),
-    unchecked: toWarnings(unchecked, maxWarningsPerRule).map(({ message }) => message),
+    unchecked: toWarnings(note, maxWarningsPerRule).map(({ message }) => message),
     lossy: objections.flatMap(({ lossy }) => lossy ?? []),
   };
 }
@@ -129,11 +132,18 @@ const openingWord =
 
 function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {
   return [...Map.groupBy(objections, ({ rule }) => rule)].flatMap(([rule, own]) => {
-    const messages = [...new Map(own.map((item) => [item.message, item])).values()];
+    // A reviewed notice must not take the place of one that prevents automatic approval.
+    const sorted = own.toSorted((a, b) => Number(a.isReviewed === true) - Number(b.isReviewed === true));
+    const messages = [...Map.groupBy(sorted, ({ message }) => message).values()].flatMap((same) => same.slice(0, 1));
     const omitted = messages.length - limit;
-    return messages.slice(0, limit).map(({ message, isDanger }, index) => {
+    return messages.slice(0, limit).map(({ message, isDanger, isReviewed }, index) => {
       const more = omitted > 0 && index === limit - 1 ? ` (and ${omitted} more like this)` : '';
-      return { rule, message: `${message.replace(openingWord, capitalize)}${more}.`, ...(isDanger && { isDanger }) };
+      return {
+        rule,
+        message: `${message.replace(openingWord, capitalize)}${more}.`,
+        ...(isDanger && { isDanger }),
+        ...(isReviewed && { isReviewed }),
+      };
     });
   });
 }

@@ -236,6 +236,10 @@ export function listChangedSettings({
   return [...inConfigMaps, ...inWorkloads, ...inAws];
 }
 
+/** Finds what a plan does to a workload. */
+export const findWorkloadChange = ({ workloads }: PlanEffect, resource: Resource): WorkloadChange | undefined =>
+  workloads.find(({ workload }) => toObjectKey(workload.object) === toTargetKey(resource));
+
 /** Lists the workloads that a plan takes back to an earlier state, by a revert or a rollback. */
 export const listReturningWorkloads = ({ workloads, isRevert }: PlanEffect): WorkloadChange[] =>
   workloads.filter(({ restored }) => isRevert || restored !== undefined);

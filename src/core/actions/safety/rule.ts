@@ -1,5 +1,6 @@
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { SafetyRuleId } from '../../../contracts/remediation/safety.ts';
+import { isTrusted, type ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { PlanEffect } from './effect.ts';
 
 /** What a rule has against a plan. */
@@ -9,13 +10,15 @@ export interface Objection {
    * - `advice`: the evidence is against it. Rules do not recommend it, and whoever wants it confirms this.
    * - `confirmation`: the approver confirms this separately.
    * - `warning`: the approver is told, and the plan is not routine.
-   * - `unchecked`: a limit of the check, which even a routine plan can have.
+   * - `note`: a limit of the check, which even a routine plan can have.
    */
-  level: 'refusal' | 'advice' | 'confirmation' | 'warning' | 'unchecked';
+  level: 'refusal' | 'advice' | 'confirmation' | 'warning' | 'note';
   /** A sentence without its final period. Only the rules for unknown effects and settings quote the value of a variable. */
   message: string;
   /** Set if the harm is known. The message then says what can be lost. */
   isDanger?: true;
+  /** Set if an owner has reviewed the effect, by activating its runbook. */
+  isReviewed?: true;
   /** The resource whose steps can lose data, and so must not be called reversible. */
   lossy?: Resource | undefined;
 }
@@ -46,5 +49,14 @@ export const confirmDanger = asDanger('confirmation');
 export const confirm = atLevel('confirmation');
 /** Names a risk that an approver must know. */
 export const warn = atLevel('warning');
-/** Names something that the plan depends on, and that could not be checked. */
-export const reportUnchecked = atLevel('unchecked');
+/** Names something that the plan depends on, and that Mendgate cannot see. The plan can still be routine. */
+export const noteLimit = atLevel('note');
+
+/** Shows an effect that is not routine. Unlike a risk in the present state, it can have been reviewed in advance. */
+export const showEffect = (source: ValueSource, message: string): Objection[] => [
+  { level: 'warning', message, ...(source === 'runbook' && { isReviewed: true }) },
+];
+
+/** Shows an effect that is not routine, and has it confirmed unless its source is trusted. */
+export const confirmUnlessTrusted = (source: ValueSource, message: string): Objection[] =>
+  isTrusted(source) ? showEffect(source, message) : confirm(message);

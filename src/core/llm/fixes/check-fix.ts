@@ -192,6 +192,7 @@ function checkCall(
   const suspects = [...named, ...listReversibleChanges(draft, subject)];
   const restore = recognizeRestore(call, draft, { ...context, analysis: { ...analysis, suspects } });
   const pending = {
+    action: call,
     steps: toSteps(restore.draft, restore.call.source),
     target: call.target,
     pattern: analysis.cause.id,

@@ -7,7 +7,7 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { SafetyWarning } from '../../../contracts/remediation/safety.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
-import { isDerived } from '../../../contracts/remediation/value-source.ts';
+import { isTrusted } from '../../../contracts/remediation/value-source.ts';
 import { escapeHiddenInLines } from '../../actions/safety/effects/quoting.ts';
 import { renderedEffects } from '../../actions/safety/rules/rendered-effects.ts';
 import { createEmptyState } from '../../evidence/state/cluster-state.ts';
@@ -252,7 +252,7 @@ function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pul
   plan.steps[index] = { ...step, ...update };
   plan.diff = escapeHiddenInLines(choice.diff) + plan.diff;
   if (choice.is === 'proven') return;
-  const needsConfirmation = !isDerived(step.equivalent.source);
+  const needsConfirmation = !isTrusted(step.equivalent.source);
   const message = toLine(`The edit to ${choice.paths} may have effects that are not shown, because ${choice.reason}.`);
   addWarning(plan, { rule: 'unproven-edit', message, ...(needsConfirmation && { needsConfirmation }) });
 }

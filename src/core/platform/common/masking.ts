@@ -150,5 +150,11 @@ const redactPatchOp = (op: PatchOp): PatchOp => ('value' in op ? { ...op, value:
 
 function redactField(path: string, value: Json): Json {
   if (typeof value === 'string' && envValuePath.test(path)) return hide(value);
-  return maskField(path, value) as Json;
+  const masked = maskField(path, value) as Json;
+  if (path.endsWith('/args/0')) return hideFirstArgument(masked);
+  if (!path.endsWith('/args') || !Array.isArray(masked)) return masked;
+  return masked.map((word, index) => (index === 0 ? hideFirstArgument(word) : word));
 }
+
+/** The first of a container's `args` can be the value of a flag in its `command`, which a patch does not have. */
+const hideFirstArgument = (word: Json): Json => (typeof word === 'string' && !word.startsWith('-') ? hide(word) : word);

@@ -22,7 +22,7 @@ import { toCluster, toTarget } from '../../../unit/core/actions/safety/world.ts'
 
 const settings = (mode: string, name = 'settings', labels = byArgo) =>
   object('ConfigMap', name, { data: { mode } }, labels);
-function cart(tag: string, checksum = 'aaaaaaaa', replicas = 1): KubeObject {
+function cart(tag: string, checksum = 'a'.repeat(64), replicas = 1): KubeObject {
   const containers = [{ name: 'app', image: `cart:${tag}`, envFrom: [{ configMapRef: { name: 'settings' } }] }];
   const template = { metadata: { annotations: { 'checksum/config': checksum } }, spec: { containers } };
   return object('Deployment', 'cart', { spec: { replicas, selector: {}, template } }, byArgo);
@@ -155,7 +155,7 @@ test.for<[string, Files[], object[], RegExp]>([
 });
 
 test.for([1, 2])('Mendgate restarts %i pods whose checksum the edit does not restore', async (replicas) => {
-  const { steps, solution } = await planUndo([fast, cart('1')], [slow, cart('1', 'bbbbbbbb', replicas)]);
+  const { steps, solution } = await planUndo([fast, cart('1')], [slow, cart('1', 'b'.repeat(64), replicas)]);
   const restart = { type: 'kubernetes.patch', title: 'Restart Deployment cart', rollBackLast: true };
   expect(steps, solution).toMatchObject([...joined.slice(0, replicas), restart]);
 });

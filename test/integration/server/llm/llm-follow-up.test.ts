@@ -25,6 +25,7 @@ import {
   scriptAgent,
 } from '../../../support/llm/agent-script.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
+import { listNotices } from '../../../support/notices.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';

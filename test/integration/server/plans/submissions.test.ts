@@ -86,8 +86,8 @@ test('the email and the page of each submitted plan give only its own reason', a
 test("a submitted rollback of the blamed release takes one click, as Mendgate's own does", async () => {
   const server = await startTestServer({ scenario: 'demo-revision' });
   await server.openApprovalRequest();
-  const { action, target, pattern } = (await listPending(server)).items[0]?.plan ?? expect.unreachable();
-  await submit(server, { proposals: [{ ...propose(action.id, target.name, action.params), cause: pattern }] });
+  const { action, target } = (await listPending(server)).items[0]?.plan ?? expect.unreachable();
+  await submit(server, { proposals: [propose(action.id, target.name, action.params)] });
   const { plan } = await server.until('the submitted plan', async () =>
     (await listPending(server)).items.find((item) => item.plan.origin === 'external'),
   );

@@ -57,6 +57,32 @@ const release = (revision: number, image: string) => ({
   containers: [{ name: 'app', image }],
 });
 
+describe('a submitted size, after a change from 10 tasks to 2', () => {
+  function submit(desired: number) {
+    const resource = { ...service({ desired: 2, running: 2 }), settings: { ...release(1, 'web:1'), desiredCount: 2 } };
+    const object = { ...resource.ref, ...location };
+    const fields = diffSettings({ desiredCount: 10 }, { desiredCount: 2 });
+    const suspects: Suspect[] = [{ object, fields, confidence: 0.9, reason: 'named' }];
+    return buildPlan({
+      analysis: { ...createEmptyAnalysis(object, { id: 'external', title: 'Test' }), suspects },
+      action: { id: 'ecs.scale', params: { desired }, source: 'submitter', risk: 'medium' },
+      cluster: createClusterState(toRecord(resource)),
+      guardrails: Guardrails.parse(defaults),
+      chosenBy: 'submitter',
+    });
+  }
+
+  test('is a revert only if it is the earlier one', () => {
+    expect(toPlan(submit(10))).toMatchObject({ sources: { desired: 'history' }, reverses: { isRevert: true } });
+    expect(toPlan(submit(10)).toConfirm).toBeUndefined();
+    expect(toPlan(submit(9))).toMatchObject({ sources: { desired: 'submitter' }, toConfirm: [expect.any(String)] });
+  });
+
+  test('cannot be lower', () => {
+    expect(submit(1)).toEqual({ refused: expect.stringContaining('only adds capacity') });
+  });
+});
+
 test('makes one step for each action, and names what it never changes', () => {
   const plan = toPlan(
     undo(

@@ -30,13 +30,33 @@ async function connect(ref: AwsRef, change: AwsChange, operations: FakeAccount['
     attempt: 'retry',
     output: {},
   } as ExecutionContext;
+  const read = async () =>
+    (await fetchAwsStepState(aws, { steps: [step] } as Plan, { at, session: 'test' }))?.resources[0];
   return {
+    read,
     execute: async () => (await awsExecutor.execute(step, context)).outcome,
     rollBack: async () => (await awsExecutor.rollBack?.(step, context))?.outcome,
-    lookUp: async () =>
-      (await fetchAwsStepState(aws, { steps: [step] } as Plan, { at, session: 'test' }))?.resources[0]?.references,
+    lookUp: async () => (await read())?.references,
   };
 }
+
+test('the check before a service is scaled reads the volumes that outlast its tasks', async () => {
+  const service = { serviceArn: 'arn', status: 'ACTIVE', desiredCount: 1, runningCount: 1, taskDefinition: 'web:1' };
+  const volumes = [
+    { name: 'scratch', host: {} },
+    { name: 'disk', host: { sourcePath: '/srv' } },
+    { name: 'files', efsVolumeConfiguration: { fileSystemId: 'fs-1' } },
+  ];
+  const { read } = await connect(
+    { kind: awsKinds.service, namespace: 'prod', name: 'web' },
+    { action: 'ecs.scale', before: 1, after: 2 },
+    {
+      DescribeServices: () => ({ services: [service] }),
+      DescribeTaskDefinition: () => ({ taskDefinition: { volumes } }),
+    },
+  );
+  expect((await read())?.settings?.volumes).toEqual(['disk', 'files']);
+});
 
 describe('a deregistered task definition', () => {
   async function createService() {

@@ -1,4 +1,5 @@
 // Ways to hide an effect from the approver, or from a restriction.
+
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
@@ -8,6 +9,7 @@ import { checkSafety } from '../../../../src/core/actions/safety/check-safety.ts
 import { listPlanActions } from '../../../../src/core/actions/safety/effects/equivalent-actions.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { findStepSource } from '../../../../src/core/planning/runbooks/sources.ts';
+import { redactPlan } from '../../../../src/core/platform/common/masking.ts';
 import { guardrails } from '../../../support/llm/store-world.ts';
 import { type Fields, object, toCluster, toInput, toTarget, workload } from '../actions/safety/world.ts';
 
@@ -208,6 +210,7 @@ test.each([
   };
   expect(checkSafety({ plan, cluster: toCluster({ objects: [] }) }).warnings).toMatchObject([
     { message: expect.stringContaining(text), needsConfirmation: true },
+    { rule: 'setting' },
   ]);
 });
 
@@ -219,12 +222,37 @@ test('an earlier version label is confirmed only if a Service selects by it', ()
 });
 
 test.each([
-  ['checksum/config', 'ab12', false],
+  ['checksum/config', 'ab12'.repeat(16), false],
+  ['example.com/verify-checksum', '0', true],
   ['vault.example.com/skip-checksum-verify', 'true', true],
   ['sidecar.example.com/version', '0.1', true],
 ])('whether the earlier annotation %s=%s is confirmed: %s', (name, value, isConfirmed) => {
   const edits = [{ path: `spec.template.metadata.annotations[${name}]`, value }];
   expect(check(web({}), edits, 'earlier') !== '').toBe(isConfirmed);
+});
+
+test.for<[string, (password: string) => Fields]>([
+  ['a variable', (password) => ({ env: env({ DB_PASSWORD: password }) })],
+  ['an option', (password) => ({ args: ['--password', password] })],
+  ['the arguments after a command', (password) => ({ command: ['serve', '--password'], args: [password] })],
+])('no rollback shows the present or the earlier password in %s', ([, withPassword]) => {
+  const objects = workload('web', [
+    { container: withPassword('oldflower') },
+    { container: withPassword('newflower'), pods: ['crashing'] },
+  ]);
+  const analysis = createEmptyAnalysis(toTarget(objects[0] as KubeObject), { id: 'external', title: 'Test' });
+  for (const source of ['history', 'submitter', 'human'] as const) {
+    const action = {
+      id: 'workload.roll-back',
+      params: { revision: 1, replicaSet: 'web-h1' },
+      risk: 'medium',
+      source,
+    } as const;
+    const built = buildPlan({ analysis, action, cluster: toCluster({ objects }), guardrails, chosenBy: 'editor' });
+    const shown = 'refused' in built ? built.refused : JSON.stringify(redactPlan(built.plan));
+    expect(shown).toMatch(/is masked|looks like a secret/);
+    expect(shown).not.toContain('flower');
+  }
 });
 
 test('a new value that would be shown as a mask is refused', () => {

@@ -42,14 +42,18 @@ function release([earlier]: KubeObject[], objects: KubeObject[], verdict: Partia
 const web = (container: Fields) => workload('web', [{ container, pods: ['crashing'] }]);
 const script = (...lines: string[]) => [object('ConfigMap', 'web', { data: { 'start.sh': `${lines.join('\n')}\n` } })];
 
-test('a whole or partial revert reads the same whoever proposes it, and with whichever action', () => {
+test('the revert of a release or of its blamed part reads the same whoever proposes it, and with whichever action', () => {
   const settings = fc.subarray(['DB_HOST', 'JAVA_OPTS', 'MODE', 'POOL_SIZE', 'RETENTION_DAYS'], { minLength: 1 });
   const reverts = settings.chain((all) => fc.tuple(fc.constant(all), fc.subarray(all, { minLength: 1 })));
   const reasons = fc.constantFrom('named', 'failing', 'onset');
   const readsTheSame = fc.property(reverts, reasons, ([all, chosen], reason) => {
     const withValue = (value: string) => web({ env: all.map((name) => ({ name, value })) });
-    const { suspect, read, fields: changed } = release(withValue('4'), withValue('8'), { reason });
+    const changed = diffObjects(withValue('4')[0], withValue('8')[0]);
     const fields = changed.filter(({ path }) => chosen.some((name) => JSON.stringify(path).includes(name)));
+    const { suspect, read } = release(withValue('4'), withValue('8'), {
+      reason,
+      blamedFields: fields.map(toBlamedField),
+    });
     const part = chosen.length < all.length ? [{ ...suspect, fields, omitted: [restOfRelease] }] : [];
     const byRules = read('history', 'change.revert', { fields }, part);
     expect(byRules).toMatchObject({ level: chosen.includes('RETENTION_DAYS') ? 'danger' : 'not_checked', by: 'kim' });
@@ -82,11 +86,14 @@ test('a revert says which variables and which lines of a file no evidence blames
 });
 
 const oneClick = { level: 'not_checked', toConfirm: undefined };
+const confirmed = { toConfirm: [expect.any(String)] };
 const refused = { refused: expect.stringContaining('an LLM cannot write') };
 
 test.for<[string, string[], object]>([
-  ['removes one of two new lines', ['check -b', 'cd /app', 'warm', 'serve'], oneClick],
-  ['restores an edited line', ['check -a', 'cd /app', 'warm', 'oops', 'serve'], oneClick],
+  ['undoes every edit', ['check -a', 'cd /app', 'serve'], oneClick],
+  ['removes both new lines', ['check -b', 'cd /app', 'serve'], confirmed],
+  ['removes one of two new lines', ['check -b', 'cd /app', 'warm', 'serve'], refused],
+  ['restores an edited line', ['check -a', 'cd /app', 'warm', 'oops', 'serve'], confirmed],
   ['removes an edited line', ['cd /app', 'warm', 'oops', 'serve'], refused],
   ['removes an old line', ['check -b', 'warm', 'oops', 'serve'], refused],
   ['moves an earlier line', ['check -b', 'cd /app', 'check -a', 'serve'], refused],
@@ -98,6 +105,69 @@ test.for<[string, string[], object]>([
   );
   const edits = [{ path: 'data[start.sh]', value: `${lines.join('\n')}\n` }];
   expect(read('llm', 'object.patch', { edits })).toMatchObject(expected);
+});
+
+const withEnv = (...names: string[]) => web({ env: names.map((name) => ({ name, value: 'all' })) });
+const file = (text: string) => [object('ConfigMap', 'web', { data: { 'app.conf': text } })];
+const moreMemory = { path: 'containers[app].resources.limits.memory', value: '300Mi' };
+const remove = (name: string) => ({ path: `containers[app].env[${name}]` });
+const setArgs = (...value: string[]) => ({ path: 'containers[app].args', value });
+
+test.for<[string, earlier: KubeObject[], present: KubeObject[], Fields[], object]>([
+  [
+    'the one new line of a script',
+    script('serve'),
+    script('oops', 'serve'),
+    [{ path: 'data[start.sh]', value: 'serve\n' }],
+    oneClick,
+  ],
+  [
+    'one of two adjacent assignments of a script',
+    script('a=x', 'b=x'),
+    script('a=y', 'b=y'),
+    [{ path: 'data[start.sh]', value: 'a=x\nb=y\n' }],
+    refused,
+  ],
+  [
+    'some new arguments',
+    web({ args: ['run'] }),
+    web({ args: ['run', '--to', 'a', '--block', 'b'] }),
+    [setArgs('run', '--to', 'b')],
+    refused,
+  ],
+  [
+    'the arguments without their command',
+    web({ command: ['ls'], args: ['data'] }),
+    web({ command: ['rm'], args: ['tmp'] }),
+    [setArgs('data')],
+    refused,
+  ],
+  [
+    'the blamed line of a file',
+    file('a=1\nb=1\n'),
+    file('a=2\nb=2\n'),
+    [{ path: 'data[app.conf]', value: 'a=1\nb=2\n' }],
+    oneClick,
+  ],
+  [
+    'another line of a file',
+    file('a=1\nb=1\n'),
+    file('a=2\nb=2\n'),
+    [{ path: 'data[app.conf]', value: 'a=2\nb=1\n' }],
+    confirmed,
+  ],
+  ['the blamed variable', withEnv('A'), withEnv('A', 'SWEEP', 'KEEP'), [remove('SWEEP')], oneClick],
+  ['another variable', withEnv('A'), withEnv('A', 'SWEEP', 'KEEP'), [remove('KEEP')], confirmed],
+  [
+    'another variable, and adds memory',
+    withEnv('A'),
+    withEnv('A', 'SWEEP', 'KEEP'),
+    [remove('KEEP'), moreMemory],
+    confirmed,
+  ],
+  ['the release, and adds memory', withEnv('A'), withEnv('A', 'SWEEP'), [remove('SWEEP'), moreMemory], oneClick],
+])('a model that takes back %s', ([, earlier, present, edits, expected]) => {
+  expect(release(earlier, present).read('llm', 'object.patch', { edits })).toMatchObject(expected);
 });
 
 test('a part of an element that a release added is not an earlier state', () => {

@@ -9,6 +9,7 @@ import { listRisks } from '../../../../src/contracts/decision/risks.ts';
 import { formatEntry } from '../../../../src/contracts/decision/section.ts';
 import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
+import type { SafetyWarning } from '../../../../src/contracts/remediation/safety.ts';
 import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
 import { applyChanges } from '../change.ts';
@@ -41,9 +42,13 @@ export const formatResource = ({ kind, name }: Resource): string => removeNameHa
 export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
   steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
 
+/** These rules show what a plan does, whether it is right or wrong. */
+const isListing = ({ rule, needsConfirmation, isReviewed }: SafetyWarning): boolean =>
+  isReviewed || (!needsConfirmation && ['setting', 'interruption'].includes(rule));
+
 /** Lists what an approver is warned of, or asked to confirm, because of a plan itself. */
 export const listWarnings = (plan: Plan): string[] =>
-  listRisks({ plan })
+  listRisks({ plan: { ...plan, warnings: plan.warnings?.filter((warning) => !isListing(warning)) } })
     .filter(({ level }) => level === 'error' || level === 'warning')
     .flatMap(formatEntry);
 

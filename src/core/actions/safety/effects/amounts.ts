@@ -1,4 +1,4 @@
-// Edits that only change sizes, counts or times, and which of them are known to be safe.
+// Edits that only change sizes, counts or times.
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { compareTokens, type FieldEdit } from './field-edits.ts';
 import type { Token } from './tokens.ts';
@@ -49,21 +49,4 @@ function divide(after: string, before: string, { settings, schema }: FieldEdit):
 export function isIncrease(edit: FieldEdit): boolean {
   const resizes = listResizes(edit);
   return resizes.length > 0 && resizes.every(({ factor = 0 }) => factor > 1);
-}
-
-/** How far a capacity can rise without a separate confirmation. */
-const maxFactor = 4;
-/** Guardrails, quotas and nodes bound the resources of a container too, and limits are often set far too low. */
-const maxResourceFactor = 10;
-
-/** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
-const capacityField =
-  /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
-
-/** Whether an edit is a bounded increase of a capacity in the platform's schema. No application's setting is one. */
-export function isBoundedIncrease(edit: FieldEdit): boolean {
-  const bound = edit.schema.includes('.resources.') ? maxResourceFactor : maxFactor;
-  return (
-    capacityField.test(edit.schema) && isIncrease(edit) && listResizes(edit).every(({ factor = 0 }) => factor <= bound)
-  );
 }

@@ -1,10 +1,12 @@
 // Says where an edit is and what it changes, in the same words whoever chose its value.
 
 import { changeCause } from '../../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../../contracts/common/resource.ts';
-import { isDerived, isRestored, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
-import { isWithin, listKeys } from '../../../evidence/changes/fields.ts';
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { isWithin, listKeys, listValues } from '../../../evidence/changes/fields.ts';
+import { listSelectedLabels } from '../../../evidence/cluster/network/selected-labels.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import type { PlanEffect } from '../effect.ts';
 import type { Effect } from './effects.ts';
 import type { FieldEdit } from './field-edits.ts';
@@ -19,41 +21,49 @@ export function describeEdit(
   effect: Effect,
   field: FieldEdit,
 ): { place: string; change: string | undefined } {
-  return (
-    describeCommand(plan, effect, field) ?? {
-      place: formatPlace(effect, field),
-      change: quoteEdit(field, isFromResource(effect.source)),
-    }
-  );
+  if (isCommandWord(field)) return describeCommand(plan, effect, field);
+  return { place: formatPlace(effect, field), change: quoteEdit(field, isTyped(plan, effect)) };
 }
 
 /** Names a field and its resource. */
 export const formatPlace = ({ resource }: Effect, field: FieldEdit): string =>
   `${nameField(field)} of ${formatResource(resource)}`;
 
-/** A value that no author typed is masked like the rest of its resource. */
-const isFromResource = (source: ValueSource): boolean => isRestored(source) || isDerived(source);
-
-function describeCommand({ objects, effects }: PlanEffect, { resource }: Effect, field: FieldEdit) {
-  const versions = objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions;
-  // The line also shows what other steps write, and a restored word needs the stricter masking.
-  const hasRestoredWord = effects.some(
-    (other) => other.field && isCommandWord(other.field) && isFromResource(other.source),
+/** Whether the author of a plan typed a new value. Whoever chooses a revision, for example, has not seen its secrets. */
+function isTyped({ plan }: PlanEffect, { source, field }: Effect): boolean {
+  if (isRestored(source) || isTrusted(source)) return false;
+  return (
+    field?.after === undefined || [...listValues(plan.action?.params).values()].some(({ text }) => text === field.after)
   );
-  const quoted = versions && quoteCommand(field, versions, hasRestoredWord);
-  if (quoted === undefined) return undefined;
-  const owner = nameField({ id: quoted.owner, settings: [] });
-  return { place: `the command line of ${owner} of ${formatResource(resource)}`, change: quoted.change };
 }
+
+function describeCommand(plan: PlanEffect, { resource }: Effect, field: FieldEdit) {
+  const versions = plan.objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions;
+  // The line also shows what other steps write.
+  const words = plan.effects.filter((other) => other.field && isCommandWord(other.field));
+  const isLineTyped = words.every((word) => isTyped(plan, word));
+  const owner = nameField({ id: listKeys(field.path.slice(0, -2)).join('.'), settings: [] });
+  return {
+    place: `the command line of ${owner} of ${formatResource(resource)}`,
+    change: versions && quoteCommand(field, versions, isLineTyped),
+  };
+}
+
+/** MD5 has the shortest digest in common use. */
+const digest = /^[\da-f]{32,}$/;
 
 /** Tools set these with each release. They have no effect, unless something selects by them. */
 export function isReleaseMetadata(
-  { schema, name, after = '' }: FieldEdit,
-  selectedLabels: ReadonlySet<string>,
+  { schema, name, before, after }: FieldEdit,
+  cluster: ClusterState,
+  { namespace }: Resource,
 ): boolean {
-  if (/(?:^|\.)metadata\.labels\.\*$/.test(schema))
-    return /^(?:(?:app\.kubernetes\.io\/)?version|(?:helm\.sh\/)?chart)$/.test(name) && !selectedLabels.has(name);
-  const isChecksum = name.includes('checksum') && /^[\da-f]*$/.test(after);
+  if (/(?:^|\.)metadata\.labels\.\*$/.test(schema)) {
+    const isVersion = /^(?:(?:app\.kubernetes\.io\/)?version|(?:helm\.sh\/)?chart)$/.test(name);
+    return isVersion && !listSelectedLabels(cluster, namespace).has(name);
+  }
+  const isChecksum =
+    name.includes('checksum') && [before, after].every((text) => text === undefined || digest.test(text));
   return /(?:^|\.)metadata\.annotations\.\*$/.test(schema) && (name === changeCause || isChecksum);
 }
 

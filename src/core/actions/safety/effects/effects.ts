@@ -24,6 +24,12 @@ export interface Effect {
   source: ValueSource;
 }
 
+/** An effect that changes a field. */
+export type Edit = Effect & { field: FieldEdit };
+
+/** Whether an effect changes a field. Any other is an operation. */
+export const isFieldEdit = (effect: Effect): effect is Edit => effect.field !== undefined;
+
 /** The parts of a plan that determine its effects. */
 export type EffectivePlan = Pick<Plan, 'steps'> & Partial<Pick<Plan, 'finalSteps' | 'action'>>;
 

@@ -2,7 +2,7 @@
 import { join } from 'shlex';
 import type { FieldPath } from '../../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type Field, listFields, listKeys } from '../../../evidence/changes/fields.ts';
+import { type Field, listFields } from '../../../evidence/changes/fields.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { createPseudonymizer } from '../../../platform/common/evidence-redactor.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
@@ -39,6 +39,7 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
   return {
     before: old,
     after: updated,
+    hasSecret: pseudonyms.size > 0,
     revealsSecret: [...present.keys()].some((secret) => countShown(updated, secret) > countShown(old, secret)),
     /** An author's text is masked only if it has a credential, personal data or one of the present secrets. */
     maskAuthored: (text: string) =>
@@ -62,17 +63,17 @@ const imitatesMask = ({ before = '', after = '' }: Pick<FieldEdit, 'before' | 'a
 /**
  * Quotes the changed lines of a field, as a clause such as `change "1s" to "3s"`.
  *
- * @param isRestore - Set if the new text is from the resource, and so is masked like its other configuration.
+ * @param isTyped - Set if the plan's author typed the new text. Any other is masked like the rest of its resource.
  * @returns Undefined if masking would hide a part of the new text that the resource does not have now, or
  *   the whole difference, or if the edit comes without the objects that masking needs.
  */
-export function quoteEdit({ id, before, after, versions }: FieldEdit, isRestore: boolean): string | undefined {
-  if (versions === undefined || (!isRestore && imitatesMask({ before, after }))) return undefined;
+export function quoteEdit({ id, before, after, versions }: FieldEdit, isTyped: boolean): string | undefined {
+  if (versions === undefined || imitatesMask({ before, after })) return undefined;
   const masked = maskVersions(versions);
-  const restored = isRestore ? masked.after.get(id)?.text : undefined;
+  const inContext = isTyped ? undefined : masked.after.get(id)?.text;
   const shown = {
     before: before && (masked.before.get(id)?.text ?? masked.maskAuthored(before)),
-    after: after && (restored ?? masked.maskAuthored(after)),
+    after: after && (inContext ?? masked.maskAuthored(after)),
   };
   return quoteLines(shown, masked.hidesNewValue);
 }
@@ -81,16 +82,11 @@ export function quoteEdit({ id, before, after, versions }: FieldEdit, isRestore:
  * Quotes the whole command line that an edited word belongs to, because the meaning of a word depends on the others.
  *
  * @param objects - The whole object before and after the plan. A patch has only the list that it changes.
- * @returns Undefined if the word is not in a command line, or in the same cases as {@link quoteEdit}.
+ * @returns Undefined in the same cases as {@link quoteEdit}.
  */
-export function quoteCommand(
-  edit: FieldEdit,
-  objects: ObjectVersions,
-  isRestore: boolean,
-): { owner: string; change: string } | undefined {
-  if (!isCommandWord(edit) || (!isRestore && imitatesMask(edit))) return undefined;
+export function quoteCommand(edit: FieldEdit, objects: ObjectVersions, isTyped: boolean): string | undefined {
+  if (imitatesMask(edit)) return undefined;
   const [old, updated] = [listFields(objects.before), listFields(objects.after)];
-  if (old.get(edit.id)?.text !== edit.before || updated.get(edit.id)?.text !== edit.after) return undefined;
   const owner = edit.path.slice(0, -2);
   const [before, after] = [listCommandWords(old, owner), listCommandWords(updated, owner)];
   // One list is masked, because a secret in `args` can follow its flag in `command`.
@@ -99,10 +95,12 @@ export function quoteCommand(
   const listTexts = (fields: ReadonlyMap<string, Field>) => [...fields.values()].map(({ text }) => text);
   const shown = {
     before: formatCommand(before, listTexts(masked.before)),
-    after: formatCommand(after, isRestore ? listTexts(masked.after) : after.words.map(masked.maskAuthored)),
+    after: formatCommand(after, isTyped ? after.words.map(masked.maskAuthored) : listTexts(masked.after)),
   };
-  const change = quoteLines(shown, masked.hidesNewValue);
-  return change === undefined ? undefined : { owner: listKeys(owner).join('.'), change };
+  const showsEdit = old.get(edit.id)?.text === edit.before && updated.get(edit.id)?.text === edit.after;
+  if (showsEdit) return quoteLines(shown, masked.hidesNewValue);
+  // Another step changes the same word. Without its line, the word can be shown only if that line has no secret.
+  return masked.hasSecret ? undefined : quoteEdit(edit, isTyped);
 }
 
 /** Whether a field is an element of the `command` or `args` of a container, a probe or a lifecycle hook. */

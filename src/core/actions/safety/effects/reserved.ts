@@ -145,7 +145,10 @@ function listCommandVariables(workload: KubeObject, configMaps: readonly KubeObj
 }
 
 /** Describes the surroundings of a resource's fields, as they are after a plan. */
-export function describeSurroundings({ cluster, getAfter }: PlanEffect, resource: Resource): Surroundings {
+export function describeSurroundings(
+  { cluster, getAfter }: Pick<PlanEffect, 'cluster' | 'getAfter'>,
+  resource: Resource,
+): Surroundings {
   const { kind, namespace, name } = resource;
   const known = Kind.safeParse(kind).data;
   const found = known && getAfter({ kind: known, namespace, name });

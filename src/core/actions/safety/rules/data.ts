@@ -15,10 +15,10 @@ import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { listItems } from '../../workloads/workload.ts';
-import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
+import { findWorkloadChange, formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, confirmDanger, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirmDanger, noteLimit, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 /** These paths belong to the node, and each node has its own. */
 const systemPath =
@@ -103,7 +103,13 @@ export const isPersistent = (volume: Record<string, unknown>): boolean =>
 
 const ephemeralData: SafetyRule = {
   id: 'ephemeral-data',
-  check({ cluster, removed, workloads, isFromOwnHistory }) {
+  check(plan) {
+    const { cluster, removed, workloads, isFromOwnHistory } = plan;
+    // The rule `interruption` reports the files that ready pods lose in a restart.
+    const restarted = plan.effects
+      .filter(({ type }) => type === 'restart')
+      .flatMap(({ resource }) => findWorkloadChange(plan, resource)?.replaced ?? []);
+    const reported = [...removed, ...restarted].filter(isReady);
     // Whoever started a rollout has already given up the data of the older pods. Undoing it soon after loses little more.
     const expendable = workloads.flatMap((change) => {
       const isFresh =
@@ -118,8 +124,8 @@ const ephemeralData: SafetyRule = {
         const hasEmptyDir = volumes.some((volume) => 'emptyDir' in volume);
         const { name } = getPodOwner(pod);
         if (type === undefined)
-          return hasEmptyDir && !expendable.includes(pod)
-            ? reportUnchecked(
+          return hasEmptyDir && !expendable.includes(pod) && !reported.includes(pod)
+            ? noteLimit(
                 `whether ${name} needs the files in its emptyDir volume, which is deleted with a pod, is not known`,
               )
             : [];
@@ -141,7 +147,7 @@ const directorySetting =
 const isDirectory = ({ name }: SettingChange): boolean => directorySetting.test(name);
 
 /** Lists where a container keeps its data: each mount of a PVC or hostPath that exists. */
-function listDataMounts(cluster: ClusterState, workload: Deployment, template: PodTemplate, name: string): string[] {
+function listDataMounts(cluster: ClusterState, workload: Deployment, template: PodTemplate, name: string) {
   const container = findContainer(template, name) ?? { name };
   const { namespace } = workload.metadata;
   const claimTemplates = listItems(workload.spec.volumeClaimTemplates).map(({ metadata }) => asRecord(metadata).name);
@@ -151,14 +157,15 @@ function listDataMounts(cluster: ClusterState, workload: Deployment, template: P
     const isEmpty = claim.is === 'found' ? asRecord(claim.object.status).phase === 'Pending' : claim.is === 'absent';
     const source = claimTemplates.includes(mount.name) ? mount.name : isEmpty ? undefined : claimName;
     const label = source === undefined ? getDataPath(volume) : `PVC ${source}`;
-    return label ? [`${label}${mount.subPath ? `/${mount.subPath}` : ''} at ${mount.mountPath}`] : [];
+    return label ? [{ storage: mount.subPath ? `${label}/${mount.subPath}` : label, path: mount.mountPath }] : [];
   });
 }
 
 function checkLocation(effect: PlanEffect, change: WorkloadChange, container: string): Objection[] {
   const { cluster, getAfter, isFromOwnHistory } = effect;
   const [before, after] = [change.before.spec.template, change.after.spec.template];
-  const list = (template: PodTemplate) => listDataMounts(cluster, change.before, template, container);
+  const listData = (template: PodTemplate) => listDataMounts(cluster, change.before, template, container);
+  const list = (template: PodTemplate) => listData(template).map(({ storage, path }) => `${storage} at ${path}`);
   const read = (get: ClusterState['get'], template: PodTemplate) =>
     readSettings(
       get,
@@ -183,9 +190,10 @@ function checkLocation(effect: PlanEffect, change: WorkloadChange, container: st
   const leftBehind = `${message}, and what it has written there stays behind`;
   // The age of a revision does not show for how long it has had a value from a ConfigMap.
   if (isJsonEqual(before.spec, after.spec)) return confirmDanger(leftBehind, resource);
-  // Going back can be the way to the data, if the current revision is the one that left it.
   const seconds = getProvenSeconds(cluster, change);
-  if (seconds === undefined) return [];
+  const keepsVolumes = listData(before).every((old) => listData(after).some(({ storage }) => storage === old.storage));
+  // An earlier path on the same volume can be the way to the data, if the current revision has never worked.
+  if (seconds === undefined) return keepsVolumes ? [] : confirmDanger(leftBehind, resource);
   return (seconds > 86_400 ? adviseAgainst : confirmDanger)(leftBehind, resource);
 }
 

@@ -14,7 +14,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { listKnown } from '../../edit.ts';
 import { listItems } from '../../workloads/workload.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { adviseAgainst, refuse, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, noteLimit, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** Lists the objects of a kind in a workload's namespace, as they are after the plan. */
 const listAfter = (effect: PlanEffect, kind: 'LimitRange' | 'ResourceQuota', { before }: WorkloadChange) =>
@@ -112,7 +112,7 @@ const nodeFit: SafetyRule = {
       if (restored?.availability === 'now' || !fields.some((field) => isOneOf(field, placementFields))) return [];
       const room = findRoom(cluster, change, after);
       if (room === 'now') return [];
-      if (room === 'unknown') return reportUnchecked(`whether a node accepts the new pods of ${name} is not known`);
+      if (room === 'unknown') return noteLimit(`whether a node accepts the new pods of ${name} is not known`);
       if (room === 'later' && restored === undefined)
         return warn(`no node has room for a pod of ${name} after the change, unless a node is added`);
       return (room === 'later' ? adviseAgainst : refuse)(`no node would accept a pod of ${name} after the change`);

@@ -11,7 +11,7 @@ import { describeAbsent, formatReference, getStatus, listChangeReferences } from
 import type { PlanEffect } from '../effect.ts';
 import { findObject } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
-import { type Objection, refuse, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { noteLimit, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** Fields whose new value names something that Mendgate may not read. */
 const unreadReferences: [field: RegExp, what: string][] = [
@@ -32,13 +32,14 @@ function checkAwsSteps({ cluster, plan }: PlanEffect): Objection[] {
           return warn(
             `${formatReference(reference)} is inactive, so its calls fail until Lambda has reactivated it: invoke it once, and approve when it is active`,
           );
-        return status ? [] : reportUnchecked(`whether ${formatReference(reference)} still exists is not known`);
+        return status ? [] : noteLimit(`whether ${formatReference(reference)} still exists is not known`);
       }),
     );
 }
 
 function checkEffect({ workloads }: PlanEffect, { type, step, field }: Effect): Objection[] {
-  if (type === 'opaque') return reportUnchecked(`Mendgate cannot tell what "${step.title}" changes`);
+  if (type === 'opaque' && step.type === 'git.change')
+    return noteLimit(`Mendgate cannot tell what "${step.title}" changes`);
   if (field?.after === undefined) return [];
   const name = field.after;
   const [, what] = unreadReferences.find(([pattern]) => pattern.test(field.schema)) ?? [];
@@ -49,7 +50,7 @@ function checkEffect({ workloads }: PlanEffect, { type, step, field }: Effect): 
       .flatMap(listIdentities)
       .some((item) => item.name === name),
   );
-  return what === undefined || isInUse ? [] : reportUnchecked(`whether ${what} ${name} exists is not known`);
+  return what === undefined || isInUse ? [] : noteLimit(`whether ${what} ${name} exists is not known`);
 }
 
 /** Without its object, the other rules have nothing to compare. */
@@ -71,7 +72,7 @@ function checkObject({ cluster, objects, workloads, plan }: PlanEffect): Objecti
 function checkSecrets({ plan: { reverses }, objects }: PlanEffect): Objection[] {
   const usesSecret = objects.some(({ after }) => /"secret(?:Ref|KeyRef)?":\{/.test(JSON.stringify(after.spec ?? null)));
   return reverses?.revision && usesSecret
-    ? reportUnchecked('Mendgate does not read Secrets, so one that this release changed keeps its new value')
+    ? noteLimit('Mendgate does not read Secrets, so one that this release changed keeps its new value')
     : [];
 }
 

@@ -2,7 +2,7 @@
 
 import { formatEffect, type RenderedEffect } from '../../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../../contracts/remediation/step.ts';
-import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { isTrusted, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { escapeHidden } from '../effects/quoting.ts';
 import { confirm, confirmDanger, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
@@ -14,7 +14,7 @@ function checkEffect(effect: RenderedEffect, { ref }: GitStep, sources: readonly
   // The other fields of a revert return to their earlier values too.
   if (sources.every((source) => source === 'history') && effect.type !== 'removed') return warn(message);
   const isHidden = effect.object.startsWith('Secret ') || hasPlaceholder(effect.after ?? '');
-  return isHidden && effect.type !== 'removed' && !sources.every(isDerived)
+  return isHidden && effect.type !== 'removed' && !sources.every(isTrusted)
     ? refuse(`${message}, whose new value an approver could not read`)
     : confirm(`${message}. Mendgate does not know what follows from that`);
 }

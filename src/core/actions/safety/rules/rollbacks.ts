@@ -13,7 +13,7 @@ import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type W
 import { isDowngrade } from '../images.ts';
 import { findAwsMigration, findMigration, isMigrationJob, listMigrationJobs, listOlderCode } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, doubt, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, doubt, noteLimit, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 /** A revision that has worked for this long did not cause a failure to start. */
 const provenSeconds = 6 * 3600;
@@ -55,7 +55,7 @@ const revisionHealth = defineRule(
     if (isProven) return [];
     // The state just before the blamed release is the best one known, even if the workload's status no longer proves it.
     const undoesBlamed = isRevert && effects.every(({ source }) => source === 'history');
-    return (undoesBlamed ? reportUnchecked : warn)(`nothing shows that revision ${restored.number} was ever healthy`);
+    return (undoesBlamed ? noteLimit : warn)(`nothing shows that revision ${restored.number} was ever healthy`);
   },
 );
 
@@ -98,7 +98,7 @@ function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: Work
   // Pods of the older version that are ready already work with whatever another workload has migrated.
   const isOlderReady = origin?.availability === 'now';
   const found = findMigration(cluster, change.workload);
-  if (found === undefined) return isOlderReady ? [] : reportUnchecked(unseenMigration);
+  if (found === undefined) return isOlderReady ? [] : noteLimit(unseenMigration);
   const isTolerated = isOlderReady && !found.isOwn;
   return (found.isLikely && !isTolerated ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
 }
@@ -140,7 +140,7 @@ function checkOlderCode({ plan, cluster }: PlanEffect): Objection[] {
   return (plan.action ? listOlderCode(plan.action, plan.target) : []).flatMap((resource) => {
     const view = findAwsView(cluster, resource);
     const found = view && findAwsMigration(view);
-    if (found === undefined) return reportUnchecked(unseenMigration);
+    if (found === undefined) return noteLimit(unseenMigration);
     return (found.isLikely ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
   });
 }

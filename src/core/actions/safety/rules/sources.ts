@@ -1,7 +1,7 @@
 // Guards against a rule that guesses: a similar name can be another workload's code, credentials or data.
 
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { isTrusted, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
 import type { Identity } from '../../../evidence/cluster/configuration/identities.ts';
 import { findOtherOwner, hasIdentity, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
@@ -12,7 +12,7 @@ import type { WorkloadChange } from '../effect.ts';
 import { refuse, type SafetyRule } from '../rule.ts';
 
 /** A rule finds values with these sources in the cluster, so nobody has chosen them for this workload. */
-const isInferred = (source: ValueSource): boolean => isDerived(source) && source !== 'history' && source !== 'runbook';
+const isInferred = (source: ValueSource): boolean => isTrusted(source) && source !== 'history' && source !== 'runbook';
 
 /**
  * Refuses an image, Secret, ConfigMap, ServiceAccount or PVC that a rule gives to a workload, unless it is from the

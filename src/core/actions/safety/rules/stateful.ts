@@ -1,9 +1,9 @@
-// Adding and replacing pods is routine only for a workload without persistent data.
+// Adding pods, even during a rollout, is routine only for a workload without persistent data.
 
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { Deployment, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { isDerived } from '../../../../contracts/remediation/value-source.ts';
 import { findAwsView } from '../../../evidence/aws/view.ts';
+import { hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { toTarget } from '../../../evidence/finding.ts';
@@ -12,28 +12,44 @@ import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { listServices } from '../../../evidence/graph/dependency-path.ts';
 import { asRecord, asRecords } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { formatPod, type PlanEffect } from '../effect.ts';
+import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
-import { adviseAgainst, confirm, type Objection, type SafetyRule, warn } from '../rule.ts';
+import { hasRun } from '../images.ts';
+import {
+  adviseAgainst,
+  confirmDanger,
+  confirmUnlessTrusted,
+  type Objection,
+  type SafetyRule,
+  showEffect,
+  warn,
+} from '../rule.ts';
 import { isPersistent, listMounts } from './data.ts';
 import { findScaled } from './saturation.ts';
 
 /** An inline CSI volume ends with its pod, and usually holds secrets. */
 const holdsData = (volume: Record<string, unknown>): boolean => isPersistent(volume) && !('csi' in volume);
 
-const hasData = ({ spec }: Pick<PodTemplate, 'spec'>): boolean =>
+/** Whether a pod runs a well-known data store, or has a persistent volume. */
+export const hasData = ({ spec }: Pick<PodTemplate, 'spec'>): boolean =>
   spec.containers.some((container) => getStoreType(container)) || asRecords(spec.volumes).some(holdsData);
 
 /** Whether a workload keeps data, or gives each of its pods an identity. */
-const isStateful = ({ kind, spec }: Deployment): boolean => kind === 'StatefulSet' || hasData(spec.template);
+export const isStateful = ({ kind, spec }: Deployment): boolean => kind === 'StatefulSet' || hasData(spec.template);
+
+/** Lists the containers of an ECS service. There are none if its task definition could not be read. */
+export const listEcsContainers = (cluster: ClusterState, resource: Resource) =>
+  asRecords(findAwsView(cluster, resource)?.settings?.containers);
+
+/** Says that an ECS service is not known to be stateless. */
+export const warnOfUnknownData = (service: Resource): Objection[] =>
+  warn(`the task definition of ${formatResource(service)} could not be read, so whether it keeps data is not known`);
 
 const runsStoreInAws = (cluster: ClusterState, resource: Resource): boolean =>
-  asRecords(findAwsView(cluster, resource)?.settings?.containers).some(({ image }) =>
-    getStoreType({ name: resource.name, image: String(image) }),
-  );
+  listEcsContainers(cluster, resource).some(({ image }) => getStoreType({ name: resource.name, image: String(image) }));
 
 /** Whether a resource is an ECS service that has a persistent volume, or runs a well-known data store. */
-const isStatefulInAws = (cluster: ClusterState, resource: Resource): boolean =>
+export const isStatefulInAws = (cluster: ClusterState, resource: Resource): boolean =>
   findAwsView(cluster, resource)?.settings?.volumes !== undefined || runsStoreInAws(cluster, resource);
 
 /** What decides whether a workload can have more replicas. */
@@ -112,11 +128,10 @@ function checkReplicas(plan: PlanEffect, { resource, field, source }: Effect): O
   if (!field || !/^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount)$/.test(field.schema)) return [];
   const [before, after] = [Number(field.before ?? 1), Number(field.after ?? 1)];
   if (!(after > Math.max(1, before))) return [];
+  const isEcs = field.name === 'desiredCount';
+  if (isEcs && listEcsContainers(plan.cluster, resource).length === 0) return warnOfUnknownData(resource);
   const isAutoscaler = resource.kind === 'HorizontalPodAutoscaler';
-  const scaled =
-    field.name === 'desiredCount'
-      ? describeEcsService(plan.cluster, resource, before)
-      : describeWorkload(plan, resource);
+  const scaled = isEcs ? describeEcsService(plan.cluster, resource, before) : describeWorkload(plan, resource);
   if (scaled === undefined)
     return isAutoscaler
       ? warn(`whether the workload that ${formatResource(resource)} scales keeps data is not known`)
@@ -135,12 +150,13 @@ function checkReplicas(plan: PlanEffect, { resource, field, source }: Effect): O
       scaled.resource,
     );
   if (scaled.isStateful)
-    return (isDerived(source) ? warn : confirm)(
+    return confirmUnlessTrusted(
+      source,
       `${growth}. It keeps data, and whether the new ones can share that is not known`,
     );
-  // A scheduler, for example, would do all of its work twice. An autoscaler or a runbook shows that several may run.
-  const maySeveralRun = before > 1 || hasRunSeveral || source === 'runbook' || field.name === 'minReplicas';
-  return maySeveralRun ? [] : warn(`${growth}, and whether several of them may run at once is not known`);
+  // A scheduler, for example, would do all of its work twice. An autoscaler shows that several may run.
+  const maySeveralRun = before > 1 || hasRunSeveral || field.name === 'minReplicas';
+  return maySeveralRun ? [] : showEffect(source, `${growth}, and whether several of them may run at once is not known`);
 }
 
 const replicas: SafetyRule = {
@@ -148,32 +164,31 @@ const replicas: SafetyRule = {
   check: (plan) => plan.effects.flatMap((effect) => checkReplicas(plan, effect)),
 };
 
-const unknownRetries = 'Whether its clients retry their unfinished writes is not known';
-
-const findChange = ({ workloads }: PlanEffect, resource: Resource) =>
-  workloads.find(({ workload }) => toObjectKey(workload.object) === toTargetKey(resource));
-
-/** Says why the restart of a resource is not routine. It is empty for one without data. */
-export function describeRestart(plan: PlanEffect, resource: Resource): string[] {
-  const change = findChange(plan, resource);
-  const storesData = change ? isStateful(change.before) : isStatefulInAws(plan.cluster, resource);
-  return storesData ? [`this restarts ${formatResource(resource)}, which stores data. ${unknownRetries}`] : [];
+/** Whether a rollout starts a pod before it stops the only one. A pod that already has the new template is reused. */
+function startsSecondPod({ after, pods, replaced }: WorkloadChange): boolean {
+  const { type, rollingUpdate } = asRecord(after.spec.strategy);
+  const surges = type !== 'Recreate' && !/^0%?$/.test(String(asRecord(rollingUpdate).maxSurge));
+  return after.kind === 'Deployment' && (after.spec.replicas ?? 1) === 1 && surges && replaced.length === pods.length;
 }
 
-/** The rule for unknown effects confirms a restart that somebody chose. An owner has reviewed that of a runbook. */
-const interruption: SafetyRule = {
-  id: 'interruption',
-  check(plan) {
-    const restarts = plan.effects
-      .filter(({ type, source }) => type === 'restart' && isDerived(source) && source !== 'runbook')
-      .filter(({ resource }) => findChange(plan, resource)?.replaced.some(isReady) ?? true)
-      .flatMap(({ resource }) => describeRestart(plan, resource));
-    const removals = plan.removed
-      .filter((pod) => isReady(pod) && hasData(pod))
-      .map((pod) => `${formatPod(pod)} stores data. ${unknownRetries}`);
-    return [...restarts, ...removals].flatMap(warn);
-  },
+function checkSurge(cluster: ClusterState, change: WorkloadChange): Objection[] {
+  const { name, before, after, replaced } = change;
+  const volume = findExclusiveVolume(cluster, after, true);
+  if (volume === undefined || volume !== findExclusiveVolume(cluster, before, true)) return [];
+  const isRunning = replaced.some((pod) => isReady(pod) || hasLostReadiness(pod));
+  const isStore = replaced.some((pod) =>
+    pod.spec.containers.some((item) => getStoreType(item) && hasRun([pod], item.image)),
+  );
+  const overlap = `the rollout starts a second pod of ${name} on ${volume} before the first one stops`;
+  if (isStore && isRunning) return confirmDanger(`${overlap}, which can corrupt its data for good`, toTarget(after));
+  // A store that crashes can start again at any time.
+  return isStore || isRunning ? warn(`${overlap}, and whether they can share it is not known`) : [];
+}
+
+const surge: SafetyRule = {
+  id: 'surge',
+  check: ({ cluster, workloads }) => workloads.filter(startsSecondPod).flatMap((change) => checkSurge(cluster, change)),
 };
 
 /** The rules about the pods of a workload that keeps data. */
-export const statefulRules = [replicas, interruption];
+export const statefulRules = [replicas, surge];

@@ -1,22 +1,21 @@
-// Every effect that is not on the short list of routine ones is shown in full. One that somebody chose is confirmed.
+// Shows the operations that are not routine, and has the values confirmed that a model, a submitter or a user chose.
 
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { formatResource } from '../../../../contracts/common/resource.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
-import { describeSource, isDerived, isRestored } from '../../../../contracts/remediation/value-source.ts';
-import { listSelectedLabels } from '../../../evidence/cluster/network/selected-labels.ts';
-import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
+import { describeSource, isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { redactText } from '../../../platform/common/redaction.ts';
 import { listAllContainers } from '../../workloads/workload.ts';
-import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { isBoundedIncrease, isIncrease } from '../effects/amounts.ts';
+import { findWorkloadChange, type PlanEffect } from '../effect.ts';
+import { isIncrease } from '../effects/amounts.ts';
 import { describeEdit, formatPlace, isImplied, isReleaseMetadata } from '../effects/describe-edit.ts';
-import type { Effect } from '../effects/effects.ts';
+import { type Edit, type Effect, isFieldEdit } from '../effects/effects.ts';
 import { type FieldEdit, isApplicationSetting } from '../effects/field-edits.ts';
 import { escapeHidden, revealsSecret } from '../effects/quoting.ts';
 import type { ReservedKind, Surroundings } from '../effects/reserved.ts';
 import { describeSurroundings, findReservedKind, writesNoName } from '../effects/reserved.ts';
-import { confirm, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
-import { describeRestart } from './stateful.ts';
+import { isBoundedIncrease } from '../effects/routine.ts';
+import { confirm, confirmUnlessTrusted, type Objection, refuse, type SafetyRule, showEffect } from '../rule.ts';
 
 /** What can follow from a wrong value of each reserved kind. */
 const consequences: Readonly<Record<ReservedKind, string>> = {
@@ -27,13 +26,10 @@ const consequences: Readonly<Record<ReservedKind, string>> = {
   'security setting': 'This can open access that is closed now',
 };
 
-function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundings: Surroundings): Objection[] {
-  const { resource, source } = effect;
+function checkEdit(plan: PlanEffect, effect: Edit, surroundings: Surroundings): Objection[] {
+  const { field, source } = effect;
   const kind = findReservedKind(field, surroundings);
-  const workload = findWorkloadChange(plan.workloads, resource);
-  // The increase is safe, but it must not be a way to restart a database that serves.
-  if (kind === undefined && isBoundedIncrease(field))
-    return workload?.replaced.some(isReady) ? checkOperation(plan, { ...effect, type: 'restart' }) : [];
+  if (kind === undefined && isBoundedIncrease(plan, effect)) return [];
   const place = formatPlace(effect, field);
   if (source === 'llm' && kind !== undefined && !writesNoName(field, kind))
     return refuse(
@@ -62,19 +58,16 @@ function isCovered(
   if (isImplied(field, others)) return true;
   // A creation is confirmed as a whole, so only the values that decide what the object can do are listed too.
   const isDetail = createsObject(step) && (kind === undefined || /\.(?:labels|selector)\b/.test(field.schema));
-  return isRestored(source) && (isDetail || isReleaseMetadata(field, listSelectedLabels(cluster, resource.namespace)));
+  return isRestored(source) && (isDetail || isReleaseMetadata(field, cluster, resource));
 }
 
 /** Resuming a rollout changes one field, but starts everything that was edited during the pause. */
-function describeRelease({ workloads }: PlanEffect, { resource, field }: Effect): string | undefined {
-  const change = findWorkloadChange(workloads, resource);
+function describeRelease(plan: PlanEffect, { resource, field }: Effect): string | undefined {
+  const change = findWorkloadChange(plan, resource);
   if (change === undefined || field?.schema !== 'spec.paused' || field.after === 'true') return undefined;
   const images = listAllContainers(change.after.spec.template).map(({ image }) => image);
   return `This rolls out all pending changes of the pod template, which runs ${images.join(' and ')}`;
 }
-
-const findWorkloadChange = (workloads: readonly WorkloadChange[], resource: Resource) =>
-  workloads.find(({ workload }) => toObjectKey(workload.object) === toTargetKey(resource));
 
 function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined): string {
   if (kind !== undefined && (kind === 'security setting' || !writesNoName(field, kind))) return consequences[kind];
@@ -84,18 +77,16 @@ function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined): 
     : 'Mendgate cannot tell whether this value is right';
 }
 
-/** Says what an operation could lose, unless it is known to be safe. Other rules check the pods that go. */
-function checkOperation(planEffect: PlanEffect, { type, resource, step, source }: Effect): Objection[] {
-  const { plan } = planEffect;
+/** Says what an operation could lose. The rule `interruption` checks restarts and the pods that go. */
+function checkOperation({ plan }: PlanEffect, { type, resource, step, source }: Effect): Objection[] {
   const name = formatResource(resource);
-  const report = isDerived(source) ? warn : confirm;
+  const report = (message: string) => confirmUnlessTrusted(source, message);
   switch (type) {
-    case 'restart':
-      return isDerived(source) ? [] : describeRestart(planEffect, resource).flatMap(confirm);
     case 'create': {
       if (resource.kind === 'Job')
         return report(`this runs the work of a failed Job again as ${name}, which repeats any side effect that it had`);
-      return isDerived(source)
+      // The rule `setting` shows an object from a trusted source.
+      return isTrusted(source)
         ? []
         : confirm(`this creates ${name}, which may have been removed or left out on purpose`);
     }
@@ -106,7 +97,8 @@ function checkOperation(planEffect: PlanEffect, { type, resource, step, source }
         `"${step.title}" cannot be stopped or undone, and repeats any side effect of the work that it starts`,
       );
     case 'opaque': {
-      if (step.type !== 'runbook.step' || isDerived(source)) return [];
+      if (step.type !== 'runbook.step') return [];
+      if (isTrusted(source)) return showEffect(source, `Mendgate cannot tell what "${redactText(step.title)}" changes`);
       const quote = (text: string) => `${escapeHidden(JSON.stringify(text))}, with values ${describeSource(source)}`;
       const risk = 'Mendgate cannot tell what that changes or deletes';
       return [
@@ -119,24 +111,24 @@ function checkOperation(planEffect: PlanEffect, { type, resource, step, source }
   }
 }
 
-/** An owner has reviewed the operations of an activated runbook, and another rule checks what a chart adds or removes. */
-const isOwnOperation = ({ field, source, step, resource }: Effect): boolean =>
-  field === undefined && source !== 'runbook' && toTargetKey(resource) === toTargetKey(step.ref);
+/** The rule `rendered-effects` checks what a chart adds or removes. */
+const isOwnOperation = ({ field, step, resource }: Effect): boolean =>
+  field === undefined && toTargetKey(resource) === toTargetKey(step.ref);
 
 /**
- * Lets through only what is known to be safe: a derived value, a bounded increase of a schema's capacity, and the restart
- * of a stateless workload or of a pod. It refuses a reserved value that a model wrote, and text that cannot be shown.
+ * Has every value confirmed that is neither trusted nor a bounded increase of a capacity. It refuses a reserved value that
+ * a model wrote, and text that cannot be shown.
  */
 export const unknownEffect: SafetyRule = {
   id: 'unknown-effect',
   check(plan) {
-    const unknown = plan.effects.filter((effect) => !isDerived(effect.source) || isOwnOperation(effect));
+    const unknown = plan.effects.filter((effect) => !isTrusted(effect.source) || isOwnOperation(effect));
     return [...Map.groupBy(unknown, ({ resource }) => toTargetKey(resource)).values()].flatMap((effects) => {
       let surroundings: Surroundings | undefined;
       return effects.flatMap((effect) => {
-        if (effect.field === undefined) return checkOperation(plan, effect);
+        if (!isFieldEdit(effect)) return checkOperation(plan, effect);
         surroundings ??= describeSurroundings(plan, effect.resource);
-        return checkEdit(plan, effect, effect.field, surroundings);
+        return checkEdit(plan, effect, surroundings);
       });
     });
   },

@@ -1,11 +1,11 @@
-import { confirm, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+import { confirm, noteLimit, type SafetyRule, warn } from '../rule.ts';
 
 const objections = {
   infrastructure: confirm(
     'the alerting workloads depend on what this plan changes, but no error shows that its fault causes their failure',
   ),
   time: warn('nothing but its time links the change that this undoes to the failure, so it may be harmless'),
-  symptom: reportUnchecked(
+  symptom: noteLimit(
     'no error names the change that this undoes, so another fault that began at the same time is not ruled out',
   ),
 };

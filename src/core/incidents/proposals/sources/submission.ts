@@ -1,3 +1,4 @@
+import { listParts } from '../../../../contracts/changes/suspect.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
@@ -44,7 +45,7 @@ export async function draftSubmittedProposal(
     return { refused: 'a parameter looks like a secret, which a plan must not store: reference a Secret instead' };
 
   const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
-  const analysis = await confirmCause(reader, submission.request);
+  const analysis = await diagnoseTarget(reader, submission.request);
   if ('refused' in analysis) return analysis;
   const action: SourcedCall = { id, params, risk, source: 'submitter', target: { ...analysis.object, ...target } };
   const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
@@ -78,16 +79,27 @@ export async function rebuildFromSubmission(ports: DraftPorts, options: RebuildO
   return draftSubmittedProposal(ports, options, { ...submission, request });
 }
 
-/** Policy can match on the cause, so it must come from Mendgate's own diagnosis. */
-async function confirmCause(
+/**
+ * Policy can match on the cause, so it must come from Mendgate's own diagnosis. Without a cause, the diagnosis supplies
+ * only the suspected changes of the target, by which a revert is recognized.
+ */
+async function diagnoseTarget(
   reader: TargetReader,
   { target, cause }: ProposedAction,
 ): Promise<AnalysisResult | { refused: string }> {
-  if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
+  const undiagnosed = createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
+  // A node has no releases, and its diagnosis would read the whole cluster.
+  if (cause === undefined && target.kind === 'Node') return undiagnosed;
   const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
   const evidence = await reader.collect(scope);
   const { findings, evidenceGaps } = diagnose(evidence, scope);
   const name = formatResource(target);
+  if (cause === undefined) {
+    const suspects = findings
+      .flatMap(({ analysis }) => addIntents(getClusterState(evidence), analysis).suspects ?? [])
+      .filter((suspect) => listParts(suspect).some(({ object }) => formatResource(object) === name));
+    return { ...undiagnosed, suspects };
+  }
   const found = findings.map(({ analysis }) => analysis).filter(({ object }) => formatResource(object) === name);
   const match = found.find((analysis) => analysis.cause.id === cause);
   if (match) return addIntents(getClusterState(evidence), match);

@@ -1225,7 +1225,16 @@ export const harms: Harm[] = [
     ],
   ),
   [
-    'unknown-effect',
+    'surge',
+    'warning',
+    'starts a second pod on a volume that is meant for one',
+    (name, bad) => ({
+      objects: [...workload(name, [{ ...withVolume(claim), pods: bad ? ['ready'] : ['pulling'] }]), ...disk()],
+      ...restart,
+    }),
+  ],
+  [
+    'interruption',
     'confirmation',
     'restarts a workload that stores data',
     (name, bad) => ({

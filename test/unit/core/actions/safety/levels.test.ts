@@ -3,9 +3,13 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../../src/contracts/aws/evidence.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
-import { type SafetyLevel, summarizeSafety } from '../../../../../src/contracts/remediation/safety.ts';
+import {
+  listOpenWarnings,
+  type SafetyLevel,
+  summarizeSafety,
+} from '../../../../../src/contracts/remediation/safety.ts';
 import { PlanStep } from '../../../../../src/contracts/remediation/step.ts';
-import { isDerived, ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
+import { isTrusted, ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
 import { checkSafety } from '../../../../../src/core/actions/safety/check-safety.ts';
 import type { PlanInIncident } from '../../../../../src/core/actions/safety/effect.ts';
 import { checkPlan, findNewObjection } from '../../../../../src/core/planning/check-plan.ts';
@@ -95,6 +99,59 @@ test.for<[string, SafetyLevel, clicks: number, Scenario]>([
   if (level !== 'danger') expect(result.lossy).toEqual([]);
 });
 
+const restart = (objects: Scenario['objects']): Scenario => ({ objects, action: 'workload.restart' });
+const spool = { container: { volumeMounts }, spec: { volumes: [{ name: 'data', emptyDir: {} }] } };
+const probe = { tcpSocket: { port: 80 }, timeoutSeconds: 1, successThreshold: 1 };
+const probed = web({
+  container: { livenessProbe: { ...probe, periodSeconds: 10, failureThreshold: 3 } },
+});
+const slowProbe = (periodSeconds: number, failureThreshold: number) =>
+  patch(probed, 'containers[app].livenessProbe', { ...probe, periodSeconds, failureThreshold });
+const pulling = (image: string) => web({ container: { image, imagePullPolicy: 'Always' } });
+
+test.for<[string, SafetyLevel, Scenario]>([
+  ['a plain restart', 'routine', restart(web())],
+  ['a restart that pulls a digest', 'routine', restart(pulling('web@sha256:ab'))],
+  ['a restart that pulls a tag', 'not_checked', restart(pulling('web:stable'))],
+  ['a restart without a tag', 'not_checked', restart(web({ container: { image: 'web' } }))],
+  ['a restart that empties a volume', 'not_checked', restart(web(spool))],
+  [
+    'an eviction that empties a volume',
+    'not_checked',
+    { objects: web(spool), action: 'pod.evict', params: { pods: ['web-h1-0'] } },
+  ],
+  ['a restart that starts a second database', 'danger', restart(onClaim('postgres:16'))],
+  ['a probe that takes four times as long', 'routine', slowProbe(20, 6)],
+  ['a probe that takes nine times as long', 'not_checked', slowProbe(30, 9)],
+  ['less memory', 'not_checked', patch(web(), 'containers[app].resources.limits.memory', '200Mi')],
+  ['a new image', 'not_checked', patch(web(), 'containers[app].image', 'web:3')],
+  ['a field that is on no list', 'not_checked', patch(web(), 'spec.template.spec.terminationGracePeriodSeconds', 1)],
+])('%s is %s, whoever proposes it', ([, level, scenario]) => {
+  for (const source of ['calculation', 'runbook', 'submitter'] as const)
+    expect(summarizeSafety(checkSafety(draft({ ...scenario, source }))).level, source).toBe(level);
+});
+
+test('a rollback that replaces a persistent volume is a danger, although the pods crash', () => {
+  const claimed = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
+  const objects = [
+    ...workload('web', [spool, { ...spool, spec: claimed, pods: ['crashing'] }]),
+    object('PersistentVolumeClaim', 'data'),
+  ];
+  expect(summarizeSafety(checkSafety(draft({ ...rollBack({}, {}), objects }))).dangers).toEqual([
+    expect.stringContaining('no longer use PVC data'),
+  ]);
+});
+
+test("an owner's review of a runbook covers its own effects, but no danger and no risk in the present state", () => {
+  const listOpen = (scenario: Scenario, source: ValueSource = 'runbook') =>
+    listOpenWarnings(checkSafety(draft({ ...scenario, source }))).map(({ rule }) => rule);
+  expect(listOpen(setEnv('MODE', 'a', 'b'))).toEqual([]);
+  expect(listOpen(restart(web(spool)))).toEqual([]);
+  expect(listOpen(restart(web(spool)), 'llm-target')).toEqual(['interruption']);
+  expect(listOpen(restart(onClaim('postgres:16')))).toEqual(['surge']);
+  expect(listOpen(restart(web({}, { spec: { strategy: { type: 'Recreate' } } })))).toEqual(['downtime']);
+});
+
 test('only a known danger raises the risk, and it needs a new approval if it appears later', () => {
   const check = (mode: string) => {
     const { plan, cluster } = draft(scale(onClaim('wiki:1', mode)));
@@ -163,6 +220,14 @@ test.for<[string, string[] | undefined, number, SafetyLevel]>([
   expect(summarizeSafety(checkSafety({ plan, cluster: { ...cluster, aws } })).level).toBe(level);
 });
 
+test.for([
+  { action: 'ecs.scale', before: 2, after: 3 },
+  { action: 'ecs.redeploy', before: 'ecs-svc/1' },
+])('$action is not routine if the task definition could not be read', (change) => {
+  const { notChecked } = summarizeSafety(checkSafety(inAws(service, { source: 'calculation', change })));
+  expect(notChecked).toEqual([expect.stringContaining('whether it keeps data is not known')]);
+});
+
 const toVariable = (name: string) => ['env', { key: 'name', value: name }, 'value'];
 const places: Record<string, (name: string, source: ValueSource) => PlanInIncident> = {
   'a variable': (name, source) => draft(setEnv(name, '4', '8', source)),
@@ -209,7 +274,7 @@ test.for(Object.entries(places))('no name makes a new value routine in %s', ([, 
     const { refusals, warnings } = checkSafety(build(name, source));
     if (refusals.length > 0) return;
     expect(summarizeSafety({ warnings }).level).not.toBe('routine');
-    expect(isDerived(source) || warnings.some((item) => item.needsConfirmation)).toBe(true);
+    expect(isTrusted(source) || warnings.some((item) => item.needsConfirmation)).toBe(true);
   });
   fc.assert(isNeverRoutine, { numRuns: 25 });
 });

@@ -97,7 +97,7 @@ test.each<[string, Release, string?]>([
   ['has a hostPath volume', { spec: { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] } }],
 ])("a model's restart needs a confirmation if the workload %s", (_, release, kind = 'Deployment') => {
   const objects = workload('web', [{ ...release, pods: ['ready', 'ready'] }], { kind });
-  const rules = safetyRules.filter(({ id }) => id === 'unknown-effect');
+  const rules = safetyRules.filter(({ id }) => id === 'interruption');
   expect(check({ objects, action: 'workload.restart', source: 'llm' }, rules).warnings).toMatchObject([
     { needsConfirmation: true, message: expect.stringContaining('stores data') },
   ]);
@@ -123,12 +123,12 @@ test('recreating a ConfigMap changes no setting of its consumers', () => {
   expect(result).toMatchObject({ refusals: [], warnings: [] });
 });
 
-test('a restart says that the emptyDir of an unknown application was not checked', () => {
+test('an increase says that the emptyDir of an unknown application was not checked', () => {
   const container = { volumeMounts: [{ name: 'spool', mountPath: '/spool' }] };
-  const restart = (release: Release) =>
-    check({ objects: workload('web', [{ pods: ['ready', 'ready'], ...release }]), action: 'workload.restart' })
-      .unchecked;
+  const call = { action: 'workload.set-resources', params: { container: 'app', memoryLimit: '512Mi' } };
+  const increase = (release: Release) =>
+    check({ objects: workload('web', [{ pods: ['ready', 'ready'], ...release }]), ...call }).unchecked;
   const spec = { volumes: [{ name: 'spool', emptyDir: {} }] };
-  expect(restart({ container, spec })).toEqual([expect.stringContaining('emptyDir')]);
-  expect(restart({})).toEqual([]);
+  expect(increase({ container, spec })).toEqual([expect.stringContaining('emptyDir')]);
+  expect(increase({})).toEqual([]);
 });
