@@ -21,6 +21,7 @@ import {
   getWindow,
   isStray,
   listTimingIndicators,
+  minFailedShare,
   minFailures,
   patience,
 } from './window.ts';
@@ -156,7 +157,8 @@ export function hasEnoughRequests(indicator: Indicator, good: readonly Measureme
   if (indicator.kind !== 'requests' || fault.length === 0) return true;
   // A fault that failed only a few requests cannot be expected to fail more of them now.
   if (isStray(indicator, fault.filter(isBad))) return Math.round(sumTotals(good)) >= minFailures;
-  return !isLuck(good, getMeanValue(fault) ?? 1);
+  // No number of requests can disprove a share that would count as good.
+  return !isLuck(good, Math.max(minFailedShare, getMeanValue(fault) ?? 1));
 }
 
 /**

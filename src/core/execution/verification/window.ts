@@ -9,6 +9,8 @@ export const maxExtendedWindowSeconds = 3600;
 export const defaultAlertResolveSeconds = 900;
 /** Every service fails a request now and then. Fewer failures than this show nothing. */
 export const minFailures = 3;
+/** Nor does a smaller share of failures than this show a fault. */
+export const minFailedShare = 0.03;
 /** A share that rests on fewer failed requests than this is mostly chance. */
 export const minSample = 8;
 /** The share of a steady fault varies too, but stays above this part of its peak. */

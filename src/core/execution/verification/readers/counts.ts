@@ -7,6 +7,7 @@ import type { Indicator, Measurement, WatchedWorkload } from '../../../../contra
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { addMeasurements, getMeanValue, isBad, selectBefore, selectSince } from '../timeline.ts';
+import { minFailedShare } from '../window.ts';
 import { getToleratedShare, getUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
@@ -28,7 +29,6 @@ const steps = [15, 30, 60];
 const maxStepSeconds = 120;
 /** A longer period is read in parts of this length, which show the pauses of a fault. */
 const partSeconds = 30;
-const minFailedShare = 0.03;
 /** A count covers at least this many steps. */
 const minCoveredSteps = 1.5;
 const concurrency = 4;
