@@ -196,6 +196,14 @@ export const StrategyChoice = z.strictObject({
 });
 export type StrategyChoice = z.infer<typeof StrategyChoice>;
 
+/** A merged candidate, or an action that a runbook calls. A field that is absent has the value of the whole plan. */
+const PlanPart = z.strictObject({
+  action: z.string(),
+  risk: Risk,
+  cause: z.string().exactOptional(),
+  confidence: z.number().min(0).max(1).exactOptional(),
+});
+
 /**
  * A remediation plan. Approvals refer to its hash: the SHA-256 of the canonical JSON of the fields that determine what
  * runs.
@@ -227,6 +235,8 @@ export const Plan = z.strictObject({
   action: ActionCall,
   /** The other candidate actions that would make exactly the same writes. Rules about them apply to this plan. */
   sameAs: z.array(z.string()).min(1).optional(),
+  /** What the plan was merged or composed from. A rule that asks for approval of any part asks for the plan. */
+  parts: z.array(PlanPart).min(1).optional(),
   /** Where each of the action's parameters comes from. */
   sources: ValueSources,
   runbook: PlanRunbook.optional(),

@@ -17,19 +17,28 @@ export function hashWrites(plan: Plan): string | undefined {
   return writes.length === 0 ? undefined : hashJson(copyAsJson({ writes })).slice(0, 20);
 }
 
+const toParts = ({ action, pattern: cause, confidence, parts = [] }: Plan) =>
+  [{ action: action.id, risk: action.risk }, ...parts].map((part) => ({ cause, confidence, ...part }));
+
 /**
  * Keeps the first of the plans with identical writes, with its own origin, risk and warnings. It also gets the names of
- * the others, and what an LLM said about any of them.
+ * the others, what rules can test of them, and what an LLM said about any of them.
  */
 export function mergeIdenticalPlans(plans: readonly Plan[]): Plan[] {
   return [...Map.groupBy(plans, (plan) => hashWrites(plan) ?? plan).values()].flatMap((group) => {
-    const [first] = group;
+    const [first, ...others] = group;
     if (first === undefined) return [];
     const opinions = group.flatMap(({ opinion }) => opinion ?? []);
     const opinion = opinions.find(({ verdict }) => verdict === 'recommended') ?? opinions[0];
     // A remembered fix never runs by itself, so its name must not let another plan do so.
     const derived = group.filter(({ strategy }) => strategy?.reason !== 'remembered');
     const sameAs = [...new Set(derived.map(({ action }) => action.id))].filter((id) => id !== first.action.id);
-    return { ...first, ...(opinion && { opinion }), ...(sameAs.length > 0 && { sameAs }) };
+    const parts = [...(first.parts ?? []), ...others.flatMap(toParts)];
+    return {
+      ...first,
+      ...(parts.length > 0 && { parts }),
+      ...(opinion && { opinion }),
+      ...(sameAs.length > 0 && { sameAs }),
+    };
   });
 }

@@ -6,14 +6,15 @@ import {
   type Policy,
   type PolicyCondition,
 } from '../../contracts/remediation/policy.ts';
-import { listByNamespace, listWithoutIncident, matchesCondition, singlesOut } from './conditions.ts';
+import { matchesCondition } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
+import { listReadings } from './readings.ts';
 
-/** Finds the first rule that always asks and matches any effect of a plan. One that cannot be evaluated counts as a match. */
+/** Finds the first rule that always asks and matches any reading of a plan. One that cannot be evaluated counts as a match. */
 export function findAskingRule(policy: Policy, facts: PolicyFacts): PolicyCondition | undefined {
-  const variants = listByNamespace(facts).flatMap((item) => [item, ...listWithoutIncident(item)]);
+  const readings = listReadings(facts);
   return listConditions(policy).find(
-    (rule) => alwaysAsks(policy, rule) && variants.some((variant) => mayMatch(rule, variant)),
+    (rule) => alwaysAsks(policy, rule) && readings.some((reading) => mayMatch(rule, reading)),
   );
 }
 
@@ -27,9 +28,7 @@ export const describeAskingRule = ({ id }: PolicyCondition): string =>
 
 function mayMatch({ when }: PolicyCondition, facts: PolicyFacts): boolean {
   try {
-    return (
-      matchesCondition(when, facts) || (facts.otherActions ?? []).some((action) => singlesOut(when, facts, action))
-    );
+    return matchesCondition(when, facts, facts.otherActions);
   } catch {
     return true;
   }

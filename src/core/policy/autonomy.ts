@@ -82,8 +82,8 @@ function findException({ matched }: PolicyDecision, settings: AutonomySettings, 
     return 'the plan matches no rule, and autonomy may not waive the default band';
   if (facts.chosen?.isRequested) return facts.chosen.reason;
   if (!facts.hasRollback) return 'the plan has no tested rollback';
-  if (facts.otherNamespaces?.length || facts.namespace !== record.failing.namespace)
-    return 'the plan changes another namespace';
+  if (facts.otherLocations?.length || facts.namespace !== record.failing.namespace)
+    return 'the plan changes another namespace or location';
   // An alert label can select a runbook's connection, so a record on a test database must not cover a production one.
   if (record.newConnection && !isSafe) return `the runbook has not yet worked on connection ${record.newConnection}`;
   return record.setback;

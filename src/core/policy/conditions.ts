@@ -1,9 +1,9 @@
 import { LRUCache } from 'lru-cache';
-import { Severity } from '../../contracts/alerts/alert.ts';
 import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { Policy } from '../../contracts/remediation/policy.ts';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
-import { defaultSeverity, type PolicyFacts } from './facts.ts';
+import type { PolicyFacts } from './facts.ts';
+import { listByLocation } from './readings.ts';
 
 /** The fields that conditions can read, with their CEL types. */
 export const conditionVariables = {
@@ -47,24 +47,34 @@ export function estimatePolicyCost({ conditions, freezes = [], limits = [] }: Po
   }
 }
 
-/**
- * Evaluates a condition in the plan's own namespace.
- *
- * @throws MendgateError `InvalidInput` if it cannot be evaluated.
- */
-export const matchesCondition = (source: string, facts: PolicyFacts): boolean =>
-  testOwnActions(facts, (item) => compileCondition(source).test(toVariables(item)));
+/** Evaluates a condition for one reading of a plan. */
+type Test = (reading: PolicyFacts) => boolean;
+
+/** Stands for all the actions that a condition does not name. */
+const unnamedAction = '';
 
 /**
- * Tests a plan that may have several action names. A condition that selects any of them holds, and one that makes an
- * exception for any of them does not, so the result is the same whichever name the plan shows.
+ * Applies a condition about one action to a plan with several. It matches in two cases:
+ *
+ * - It holds under all of the plan's own names. So `plan.action != 'a'` exempts action `a` together with its effects.
+ * - It selects one of the actions, as `plan.action == 'a'` and `plan.action.startsWith('a')` do.
  */
-function testOwnActions(facts: PolicyFacts, test: (facts: PolicyFacts) => boolean): boolean {
-  if (facts.sameActions === undefined) return test(facts);
-  const results = [facts.action, ...facts.sameActions].map((action) => test({ ...facts, action }));
-  const holdsForOthers = test({ ...facts, action: '' });
-  return holdsForOthers ? results.every(Boolean) : results.some(Boolean);
+function matchesActions(source: string, facts: PolicyFacts, otherActions: readonly string[], test: Test): boolean {
+  const ownActions = [facts.action, ...(facts.sameActions ?? [])];
+  const holdsFor = (action: string) => test({ ...facts, action });
+  const matching = [...ownActions, ...otherActions].filter(holdsFor);
+  if (ownActions.every((action) => matching.includes(action))) return true;
+  return matching.some((action) => source.includes(action) || !holdsFor(unnamedAction));
 }
+
+/**
+ * Evaluates a condition in the plan's own location.
+ *
+ * @param otherActions - Further actions that the condition may select. Pass them only where a match restricts the plan.
+ * @throws MendgateError `InvalidInput` if it cannot be evaluated.
+ */
+export const matchesCondition = (source: string, facts: PolicyFacts, otherActions: readonly string[] = []): boolean =>
+  matchesActions(source, facts, otherActions, (reading) => compileCondition(source).test(toVariables(reading)));
 
 function toVariables(facts: PolicyFacts) {
   const { severity, action, cause, risk, origin = 'rules', confidence, irreversible = false } = facts;
@@ -88,9 +98,9 @@ export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): b
   try {
     const condition = compileCondition(source);
     if (chosen && condition.testsPresence) return undefined;
-    return testOwnActions(facts, (item) =>
+    return matchesActions(source, facts, [], (reading) =>
       condition.test({
-        ...toVariables(item),
+        ...toVariables(reading),
         ...(chosen && { incident: {} }),
         ...(chosen?.hasChosenTarget && { target: toSimulationFlag(isSimulated) }),
       }),
@@ -101,37 +111,11 @@ export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): b
 }
 
 /**
- * Whether a condition singles out one of the other actions that a plan amounts to. One that holds for any action, such
- * as `plan.action != 'change.revert'`, does not: it is about the plan's own action, and its exception must keep working.
- */
-export function singlesOut(source: string, facts: PolicyFacts, action: string, test = matchesCondition): boolean {
-  const { sameActions: _, ...alone } = facts;
-  return test(source, { ...alone, action }) && (source.includes(action) || !test(source, { ...alone, action: '' }));
-}
-
-/** Lists the facts of a plan once for each namespace that it changes, beginning with its own. */
-export const listByNamespace = (facts: PolicyFacts): PolicyFacts[] => [
-  facts,
-  ...(facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace })),
-];
-
-/** Lists the facts that a plan could have had without those that a caller selected, perhaps to avoid a strict rule. */
-export function listWithoutIncident(facts: PolicyFacts): PolicyFacts[] {
-  const { chosen } = facts;
-  if (chosen === undefined) return [];
-  const target = chosen.hasChosenTarget && { cluster: '', namespace: '' };
-  const severities = chosen.severity === 'replaced' ? Severity.options : [defaultSeverity];
-  return severities.map((severity) => ({ ...facts, ...target, severity }));
-}
-
-/**
  * Whether a freeze or limit applies to any effect of a plan. It does if its condition fails or depends on a fact that a
  * caller selected.
  */
 export function appliesTo({ when }: { when?: string | undefined }, facts: PolicyFacts): boolean {
   if (when === undefined) return true;
-  const mayMatch = (source: string, item: PolicyFacts) => matchesWithoutChosenFacts(source, item) ?? true;
-  return listByNamespace(facts).some(
-    (item) => mayMatch(when, item) || facts.otherActions?.some((action) => singlesOut(when, item, action, mayMatch)),
-  );
+  const mayHold: Test = (reading) => matchesWithoutChosenFacts(when, { ...reading, sameActions: [] }) ?? true;
+  return listByLocation(facts).some((reading) => matchesActions(when, reading, facts.otherActions ?? [], mayHold));
 }

@@ -11,28 +11,23 @@ import {
   type SettingRef,
 } from '../../contracts/remediation/policy.ts';
 import { describeAskingRule, findAskingRule } from './asking-rules.ts';
-import {
-  listByNamespace,
-  listWithoutIncident,
-  matchesCondition,
-  matchesWithoutChosenFacts,
-  singlesOut,
-} from './conditions.ts';
+import { matchesCondition, matchesWithoutChosenFacts } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
+import { listByLocation, listWithoutIncident } from './readings.ts';
 import { conclude, type Stage } from './stage.ts';
 
 /**
  * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict, unless
- * another matching condition always asks. A plan with effects in several namespaces, or of several actions, gets the
+ * another matching condition always asks. A plan with effects in several locations, or of several actions, gets the
  * strictest of their decisions. A plan is refused if it exceeds a limit on blast radius, or if a condition cannot be
  * evaluated. Facts that a caller selected can only make the decision stricter.
  *
  * @param by - The policy document and version, recorded in the decision.
  */
 export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
-  const decision = listByNamespace(facts)
-    .map((item) => evaluateInNamespace(policy, item, by))
+  const decision = listByLocation(facts)
+    .map((item) => evaluateInLocation(policy, item, by))
     .reduce(pickStricterDecision);
   const excess = findExceededLimit(policy, facts);
   if (excess !== undefined) return { ...decision, ...conclude('refuse', excess) };
@@ -53,7 +48,7 @@ export const applyBandOverride: Stage = (decision, { policy, workflow }, { facts
   return { ...decision, ...result, matched: 'override', overriddenBy: by };
 };
 
-function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
+function evaluateInLocation(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
   const asGiven = evaluateConditions(policy, facts, by);
   const { chosen } = facts;
   if (chosen === undefined) return asGiven;
@@ -74,16 +69,20 @@ function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef)
 /** A condition that names another action of the plan can make the decision stricter, but never more lenient. */
 const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision =>
   (facts.otherActions ?? [])
-    .map((action) => applyFirstMatch(policy, facts, by, action))
+    .map((action) => applyFirstMatch(policy, facts, by, [action]))
     .reduce(pickStricterDecision, applyFirstMatch(policy, facts, by));
 
-function applyFirstMatch(policy: Policy, facts: PolicyFacts, by: SettingRef, otherAction?: string): PolicyDecision {
+function applyFirstMatch(
+  policy: Policy,
+  facts: PolicyFacts,
+  by: SettingRef,
+  otherActions: string[] = [],
+): PolicyDecision {
   let first: PolicyCondition | undefined;
   // Later conditions are evaluated too, so that adding a rule cannot hide one that fails.
   for (const condition of listConditions(policy)) {
     try {
-      const { when } = condition;
-      if (matchesCondition(when, facts) || (otherAction && singlesOut(when, facts, otherAction))) first ??= condition;
+      if (matchesCondition(condition.when, facts, otherActions)) first ??= condition;
     } catch (error) {
       // Skipping the condition could select a more lenient band.
       const why = `the rule "${condition.id}" failed: ${toMendgateError(error).message}`;

@@ -1,6 +1,6 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
-import { formatAwsLocation } from '../../contracts/common/resource.ts';
+import { formatAwsLocation, Resource } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import {
@@ -18,6 +18,12 @@ import { listEffects } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
 import type { Stored } from '../platform/store/schemas.ts';
 
+/** Where a resource is, as `target` in a condition sees it. */
+interface Location {
+  cluster?: string | undefined;
+  namespace?: string | undefined;
+}
+
 /** The facts about a plan that policy conditions can test. */
 export interface PolicyFacts {
   /** Defaults to `rules`. `requested` is a runbook that a caller selected, and that would otherwise be `rules`. */
@@ -27,14 +33,16 @@ export interface PolicyFacts {
   action: string;
   /** The other actions that would make exactly the same writes. They count as the plan's own. */
   sameActions?: readonly string[];
-  /** The other actions that the plan calls, or that would have one of its effects. */
+  /** Every other action that the plan includes, or that would have one of its effects. They can only restrict it. */
   otherActions?: readonly string[];
+  /** The merged candidates, and the actions that a runbook calls. */
+  parts?: Plan['parts'];
   cause: string;
   /** The cluster ID, or the location of an AWS resource. */
   cluster?: string | undefined;
   namespace?: string;
-  /** Other namespaces that the steps change. */
-  otherNamespaces?: readonly string[];
+  /** The other locations that the steps change. */
+  otherLocations?: readonly Location[];
   isSimulated?: boolean | undefined;
   confidence: number;
   workloads: number;
@@ -69,6 +77,26 @@ export const defaultSeverity: Severity = 'high';
 export const isFromLlm = (plan: Plan): boolean =>
   plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
 
+function listOtherActions(plan: Plan): string[] {
+  const { parts = [], sameAs = [] } = plan;
+  const ids = new Set([...listPlanActions(plan), ...sameAs, ...parts.map(({ action }) => action)]);
+  return [...ids].filter((id) => id !== plan.action.id);
+}
+
+/** Lists each location that a plan writes to once, except that of its target. */
+function listOtherLocations(plan: Plan, cluster: string | undefined): Location[] {
+  // A connection has no location, so a command counts where the resource is that its runbook was selected for.
+  const subject = Resource.safeParse(plan.runbook?.variables?.resource).data ?? plan.target;
+  const written = listEffects(plan).flatMap(({ step, resource }) =>
+    step.type === 'runbook.step' ? [subject] : [step.ref, resource],
+  );
+  const locations = [plan.target, ...written].map((resource) => ({
+    cluster: formatAwsLocation(resource) ?? cluster,
+    namespace: resource.namespace,
+  }));
+  return [...new Map(locations.map((location) => [JSON.stringify(location), location])).values()].slice(1);
+}
+
 /** Builds the input for policy evaluation. */
 export function buildPolicyFacts(input: {
   plan: Plan;
@@ -83,9 +111,7 @@ export function buildPolicyFacts(input: {
 }): PolicyFacts {
   const { plan, isSimulated, severity, dryRun } = input;
   const isLlmPlan = isFromLlm(plan);
-  const effects = listEffects(plan);
-  const namespaces = effects.flatMap(({ resource }) => resource.namespace ?? []);
-  const irreversibleActions = effects
+  const irreversibleActions = listEffects(plan)
     .filter(({ step }) => isIrreversible(step) && plan.steps.includes(step))
     .map(listEquivalentActions)
     .flatMap((ids) => (ids.length > 0 ? ids : plan.action.id));
@@ -104,12 +130,12 @@ export function buildPolicyFacts(input: {
     action: plan.action.id,
     // A revert never runs by itself, so its name can only restrict the plan.
     ...(plan.sameAs && { sameActions: plan.sameAs.filter((id) => !isRevertAction(id)) }),
-    // An exception for one name must not lift a restriction on another, so each name is also tested alone.
-    otherActions: plan.sameAs ? [...listPlanActions(plan), ...plan.sameAs] : listPlanActions(plan).slice(1),
+    otherActions: listOtherActions(plan),
+    ...(plan.parts && { parts: plan.parts }),
     cause: plan.pattern,
     cluster: formatAwsLocation(plan.target) ?? input.cluster,
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
-    otherNamespaces: [...new Set(namespaces)].filter((namespace) => namespace !== plan.target.namespace),
+    otherLocations: listOtherLocations(plan, input.cluster),
     isSimulated,
     // A model or submitter must not be able to select a more lenient band with its confidence.
     confidence: isLlmPlan || plan.origin === 'external' ? 0 : plan.confidence,

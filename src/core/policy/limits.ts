@@ -7,12 +7,13 @@ import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { findBlockingFreeze } from './freezes.ts';
+import { listByLocation } from './readings.ts';
 
 const hour = 3600;
 
 /** Describes the first limit on blast radius that a plan exceeds. */
 export function findExceededLimit({ limits = [] }: Policy, facts: PolicyFacts): string | undefined {
-  const namespaces = (facts.namespace === undefined ? 0 : 1) + (facts.otherNamespaces?.length ?? 0);
+  const namespaces = listByLocation(facts).filter(({ namespace }) => namespace).length;
   for (const limit of limits) {
     const exceeded = [
       { unit: 'workloads', count: facts.workloads, max: limit.maxWorkloads },

@@ -82,6 +82,7 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
     ...original,
     // Other values make another change.
     sameAs: undefined,
+    parts: rebuilt.parts,
     sources,
     confidence,
     title,

@@ -274,6 +274,7 @@ function assemblePlan(
     confidence: matchConfidence,
     pattern: id,
     action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
+    ...(actions.length > 0 && { parts: actions.map(({ action }) => ({ action: action.id, risk: action.risk })) }),
     sources: values.sources,
     runbook,
     target: actions[0]?.target ?? target,

@@ -39,7 +39,11 @@ function getMergedFacts(plans: Plan[]) {
 
 test('plans with identical writes become the first of them', () => {
   expect(mergeIdenticalPlans([image, rollback, revert])).toEqual([
-    { ...image, sameAs: ['workload.roll-back', 'change.revert'] },
+    {
+      ...image,
+      sameAs: ['workload.roll-back', 'change.revert'],
+      parts: [rollback, revert].map(({ action }) => expect.objectContaining({ action: action.id })),
+    },
   ]);
 });
 

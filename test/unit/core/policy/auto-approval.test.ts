@@ -85,7 +85,7 @@ test.for<[string, Situation, RegExp]>([
   ['a rule asks elsewhere', { last: ask("target.namespace == 'pay'") }, approved],
   [
     'a rule asks in another namespace that it changes',
-    { last: ask("target.namespace == 'pay'"), facts: { otherNamespaces: ['pay'] } },
+    { last: ask("target.namespace == 'pay'"), facts: { otherLocations: [{ namespace: 'pay' }] } },
     asksMine,
   ],
   [
@@ -116,7 +116,7 @@ test.for<[string, Situation, RegExp]>([
 test.for<[string, Situation, RegExp]>([
   ['has had a setback', { record: { setback: 'of a setback' } }, /of a setback/],
   ['cannot earn it', { record: { canEarnAutonomy: false } }, /^Approval is required/],
-  ['changes two namespaces', { facts: { otherNamespaces: ['pay'] } }, /another namespace/],
+  ['changes two namespaces', { facts: { otherLocations: [{ namespace: 'pay' }] } }, /another namespace/],
   ['is for a failure elsewhere', { record: { failing: { ...cart, namespace: 'pay' } } }, /another namespace/],
   [
     'a user wants to review',

@@ -264,7 +264,7 @@ describe('a plan with the effects of other actions', () => {
     ['workload.restart', 'payroll', false],
   ])('and a second namespace is restricted by a condition for %s in %s: %s', (action, namespace, isRestricted) => {
     const when = `plan.action == '${action}' && target.namespace == '${namespace}'`;
-    expect(appliesTo({ when }, { ...revert, otherNamespaces: ['payroll'] })).toBe(isRestricted);
+    expect(appliesTo({ when }, { ...revert, otherLocations: [{ namespace: 'payroll' }] })).toBe(isRestricted);
   });
 
   const decide = (...conditions: [action: string, band: string][]) =>

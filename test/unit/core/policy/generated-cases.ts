@@ -1,6 +1,7 @@
 // Draws the settings, plans and histories for the properties of a decision.
 import { readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { type Alert, Severity } from '../../../../src/contracts/alerts/alert.ts';
+import { isAwsResource } from '../../../../src/contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
@@ -17,7 +18,8 @@ import { createItem, schemas } from '../../../../src/core/platform/store/schemas
 import { buildEpisode } from '../../../support/builders/episodes.ts';
 import { createSeededRandom, type Random } from '../../../support/random.ts';
 
-const defaults = readLayerConfig(`${import.meta.dirname}/../../../../layers/default-config`);
+/** The shipped settings. */
+export const defaults = readLayerConfig(`${import.meta.dirname}/../../../../layers/default-config`);
 const bands = ['AUTO', 'AUTO', 'PROPOSE', 'PROPOSE', 'REVIEW'];
 const modes: OperatingMode[] = ['assistant', 'supervised', 'supervised', 'autonomous', 'autonomous', 'autonomous'];
 const namespaces = ['shop', 'shop', 'shop', 'pay'];
@@ -33,6 +35,10 @@ export const conditions = [
   "target.cluster == 'prod' && plan.confidence >= 0.7",
   "plan.action == 'workload.scale'",
   "plan.action != 'workload.restart'",
+  "plan.action != 'workload.scale'",
+  "plan.action == 'workload.roll-back'",
+  "plan.cause == 'pod.other' || plan.confidence < 0.7",
+  "target.cluster.startsWith('AWS')",
   "plan.origin == 'requested'",
   'has(incident.severity) && !plan.irreversible',
   'plan.workloads < 3 || 1 / (plan.workloads - 3) > 0',
@@ -142,6 +148,31 @@ function drawPlan({ pick, chance }: Random): Plan {
     ...rarely({ opinion: { verdict: pick(['recommended', 'opposed', 'missing']) } }),
     ...rarely({ warnings: [{ rule: 'capacity', message: 'Full.', needsConfirmation: chance(0.5) }] }),
     ...rarely({ toConfirm: ['It may lose data.'] }),
+  } as unknown as Plan;
+}
+
+/** Draws a plan with one step, in a cluster or on AWS. Plans for the same target have identical writes. */
+export function drawSimplePlan({ pick }: Random, sameTarget?: Plan['target']): Plan {
+  const target =
+    sameTarget ??
+    pick([
+      { kind: 'Deployment', namespace: pick(namespaces), name: 'web' },
+      { kind: 'Node', name: 'node-1' },
+      { kind: 'AWS::ECS::Service', account: '111122223333', region: 'eu-west-1', name: 'web' },
+    ]);
+  const write = isAwsResource(target)
+    ? { type: 'aws.change', change: { action: 'ecs.redeploy' } }
+    : { type: 'kubernetes.patch', patch: [], changes: [] };
+  return {
+    pattern: pick(['pod.stuck', 'pod.stuck', 'pod.other']),
+    action: { id: pick([...actions, 'workload.roll-back']), params: {}, risk: pick(Risk.options) },
+    target,
+    preconditions: [],
+    steps: [{ ...write, ref: target, effect: 'reversible' }],
+    verification: { type: 'none' },
+    confidence: pick([0.5, 0.9, 0.9]),
+    blastRadius: { workloads: 1, replicas: 1, services: [] },
+    rollback: 'Restore',
   } as unknown as Plan;
 }
 
