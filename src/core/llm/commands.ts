@@ -85,7 +85,7 @@ function listValues(value: unknown): string[] {
 }
 
 const getWholeValues = memoizeByObject(({ value }: Configuration) => new Set(listValues(value).map(toWords)));
-const getWords = memoizeByObject(({ text }: Configuration) => ` ${toWords(text)} `);
+const getWords = memoizeByObject(({ text }: Configuration) => ({ words: ` ${toWords(text)} ` }));
 
 /** Returns the guard's verdict, or a refusal if the command has an image, address or identity that is not configured. */
 const judgeCommand = (command: string, { guard, configuration }: TextChecks): GuardResult =>
@@ -107,7 +107,7 @@ function checkCode({ raw, text, info }: Code, checks: TextChecks, cited: Configu
   // A part of a configured command can do more harm than the whole, for example without `--dry-run`.
   if (cited && configuration && getWholeValues(configuration).has(toWords(text))) return raw;
   // Whoever writes a log can put a command into it.
-  if (cited && getWords(cited).includes(` ${toWords(text)} `)) return `${raw}${quotedMark}`;
+  if (cited && getWords(cited).words.includes(` ${toWords(text)} `)) return `${raw}${quotedMark}`;
   return isRefused(text) ? refusedCommand : toShownCommand(raw);
 }
 
