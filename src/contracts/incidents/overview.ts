@@ -117,7 +117,7 @@ const describeTrust = ({ isFromLlm, confidence }: Cause): string =>
     .join(', ');
 
 /** Formats the cause for a channel that has no badges. */
-export function formatWhy(overview: Cause): string {
+function formatWhy(overview: Cause): string {
   const trust = describeTrust(overview);
   return trust === '' ? overview.why : `${overview.why} (${trust})`;
 }

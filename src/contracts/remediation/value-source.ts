@@ -45,12 +45,15 @@ const descriptions: Record<ValueSource, string> = {
 /** Describes a source as a phrase, such as "chosen by the LLM". */
 export const describeSource = (source: ValueSource): string => descriptions[source];
 
+/** Whether Mendgate derived the values from a source from the cluster or its history, so that nobody chose them. */
+export const isFromCluster = (source: ValueSource): boolean =>
+  ['history', 'state', 'linked', 'calculation', 'estimate', 'default', 'typo'].includes(source);
+
 /**
  * Whether values from a source need no separate confirmation: a rule derived them, they are from just before the
  * blamed release or Mendgate's own write, or an activated runbook has them.
  */
-export const isTrusted = (source: ValueSource): boolean =>
-  ['history', 'state', 'linked', 'calculation', 'estimate', 'default', 'typo', 'runbook'].includes(source);
+export const isTrusted = (source: ValueSource): boolean => isFromCluster(source) || source === 'runbook';
 
 /** Whether the resource itself has had the values from a source. */
 export const isRestored = (source: ValueSource | undefined): boolean => source === 'history' || source === 'earlier';

@@ -1,6 +1,6 @@
 // The complete list of routine edits. Who proposed an edit decides only whether it needs a confirmation.
 
-import { isRestored } from '../../../../contracts/remediation/value-source.ts';
+import { isFromCluster, isRestored } from '../../../../contracts/remediation/value-source.ts';
 import { listKeys } from '../../../evidence/changes/fields.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { findWorkloadChange, type PlanEffect } from '../effect.ts';
@@ -24,7 +24,7 @@ const restorableFields = [
   /^spec\.(?:published\.\*\.)?(?:code|memorySize|timeout)$/,
 ];
 
-/** The fields that only decide where pods run, and how requests reach them. */
+/** The fields that only decide where pods run, and how requests reach them. A value that somebody chose can lead anywhere. */
 const placementFields = [
   /\.template\.spec\.(?:nodeSelector|nodeName|affinity|tolerations|topologySpreadConstraints)(?:\.|$)/,
   /^spec\.(?:unschedulable|selector\.\*)$/,
@@ -47,7 +47,9 @@ export function isRoutineEdit(plan: PlanEffect, edit: Edit): boolean {
   if (isApplicationSetting(field) || isWholeContainer(field)) return false;
   const isEarlierValue = isRestored(source) || findWorkloadChange(plan, resource)?.restored !== undefined;
   if (isEarlierValue && isAmong(restorableFields, field)) return true;
-  return isAmong(placementFields, field) || isBoundedIncrease(plan, edit);
+  return (
+    (isAmong(placementFields, field) && (isEarlierValue || isFromCluster(source))) || isBoundedIncrease(plan, edit)
+  );
 }
 
 /** Whether an edit adds or removes a container, which changes what runs, as a command does. */

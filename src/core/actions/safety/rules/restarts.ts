@@ -63,10 +63,14 @@ function checkRedeployment({ cluster }: PlanEffect, effect: Effect): Objection[]
   ];
 }
 
-/** An increase is safe, but it must not be a way to restart a database that serves. */
+/** An increase is safe, but it must not be a way to restart a database that serves, or to delete files. */
 function checkIncrease(plan: PlanEffect, effect: Effect): Objection[] {
   const change = findWorkloadChange(plan, effect.resource);
-  return change?.replaced.some(isReady) && isStateful(change.before) ? reportStoredData(effect) : [];
+  if (!change?.replaced.some(isReady)) return [];
+  return [
+    ...(isStateful(change.before) ? reportStoredData(effect) : []),
+    ...showAll(effect, change.replaced.flatMap(describeLostFiles)),
+  ];
 }
 
 function checkRemoval({ removed }: PlanEffect, effect: Effect): Objection[] {

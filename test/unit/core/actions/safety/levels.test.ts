@@ -123,12 +123,25 @@ test.for<[string, SafetyLevel, Scenario]>([
   ['a restart that starts a second database', 'danger', restart(onClaim('postgres:16'))],
   ['a probe that takes four times as long', 'routine', slowProbe(20, 6)],
   ['a probe that takes nine times as long', 'not_checked', slowProbe(30, 9)],
+  [
+    'more memory that empties a volume',
+    'not_checked',
+    patch(web(spool), 'containers[app].resources.limits.memory', '512Mi'),
+  ],
   ['less memory', 'not_checked', patch(web(), 'containers[app].resources.limits.memory', '200Mi')],
   ['a new image', 'not_checked', patch(web(), 'containers[app].image', 'web:3')],
   ['a field that is on no list', 'not_checked', patch(web(), 'spec.template.spec.terminationGracePeriodSeconds', 1)],
 ])('%s is %s, whoever proposes it', ([, level, scenario]) => {
   for (const source of ['calculation', 'runbook', 'submitter'] as const)
     expect(summarizeSafety(checkSafety(draft({ ...scenario, source }))).level, source).toBe(level);
+});
+
+test.for([
+  ['linked', 'routine'],
+  ['runbook', 'not_checked'],
+] as const)('a place for pods whose source is %s is %s', ([source, level]) => {
+  const scenario = patch(web(), 'spec.template.spec.tolerations', [{ key: 'spot', operator: 'Exists' }]);
+  expect(summarizeSafety(checkSafety(draft({ ...scenario, source }))).level).toBe(level);
 });
 
 test('a rollback that replaces a persistent volume is a danger, although the pods crash', () => {
