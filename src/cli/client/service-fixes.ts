@@ -114,8 +114,12 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   // The review showed a container fix in full, but only the name of a runbook, and no comments.
   const isReviewed = request.kind === 'plan_approval' && request.plan.runbook === undefined && !request.comments;
   const verdict = isReviewed ? 'approved' : await useTerminal(ask, request, session);
-  if (verdict === undefined)
-    return `${request.confirmation?.message ?? "The runbook's steps need your approval."} To answer, run this command again in a terminal.`;
+  if (verdict === undefined) {
+    const reason = request.comments
+      ? 'The plan has comments and needs your approval.'
+      : "The runbook's steps need your approval.";
+    return `${request.confirmation?.message ?? reason} To answer, run this command again in a terminal.`;
+  }
   const decision = {
     verdict,
     planHash: request.planHash,
@@ -129,11 +133,11 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   return body.status === 'pending' ? needsOthers : undefined;
 }
 
-/** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` does not answer a checkpoint. */
+/** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` skips no checkpoint or comment. */
 async function ask(request: ApprovalDetails, { yes }: Session): Promise<'approved' | 'rejected' | undefined> {
   const { confirmation } = request;
   printStderr(`\n${formatPlan(request)}`);
-  if (yes && request.kind === 'plan_approval') return 'approved';
+  if (yes && request.kind === 'plan_approval' && !request.comments) return 'approved';
   if (!process.stdin.isTTY) return undefined;
   printStderr(sanitizeLine(`No means: ${confirmation?.rejected.label ?? 'Reject'}. To decide later, press Ctrl+D.`));
   const answer = await askYesOrNo([sanitizeLine(`${confirmation?.approved.label ?? 'Run these steps'}?`)]);

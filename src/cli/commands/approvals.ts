@@ -7,7 +7,7 @@ import {
   listUnconfirmed,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatCount, sanitizeLine } from '../../contracts/common/text.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { getPlanRisk } from '../../contracts/remediation/description.ts';
@@ -35,6 +35,7 @@ interface DecisionOptions {
   keepChanges?: boolean;
   skipStep?: boolean;
   confirm?: boolean;
+  seenComments?: string;
 }
 
 const decisionOptions = [
@@ -160,6 +161,10 @@ export const approveCommand = defineCommand({
     new Option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp'),
     new Option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)'),
     new Option('--confirm', 'Confirm the effects that are not known to be safe, which --yes does not').conflicts('all'),
+    new Option(
+      '--seen-comments <count>',
+      'How many comments you have read, which --yes needs if there are any',
+    ).conflicts('all'),
     new Option('--skip-step', 'At a checkpoint, continue without running the step').conflicts(['all', 'at']),
   ],
   examples: [
@@ -203,7 +208,7 @@ async function decide(
   session: Session,
   verdict: Verdict,
   ids: string[],
-  { all = false, reason, at, before, keepChanges, skipStep, confirm }: DecisionOptions,
+  { all = false, reason, at, before, keepChanges, skipStep, confirm, seenComments }: DecisionOptions,
 ) {
   const { client, format, commandPrefix } = session;
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
@@ -212,6 +217,8 @@ async function decide(
   const requests = await selectRequests(client, verdict, ids, all);
   if (session.yes && verdict !== 'need_more_info')
     for (const [index, request] of requests.entries()) assertConfirmationIsNamed(request, ids[index]);
+  if (session.yes && verdict === 'approved')
+    for (const request of requests) assertCommentsAreRead(request, seenComments, commandPrefix);
   for (const request of requests) {
     if (format === 'table') printLine(formatRequest(request, commandPrefix));
     const { confirmation } = request;
@@ -293,6 +300,22 @@ function assertConfirmationIsNamed({ kind, code, id, plan }: ApprovalDetails, gi
     'InvalidInput',
     `"${sanitizeLine(plan.title)}" has already started and is waiting for another decision`,
     `Nothing was decided. Review that request, then repeat the command with its code, ${code}.`,
+  );
+}
+
+/**
+ * `--yes` is typed before the comments are printed. Unlike a flag, a count does not cover a later comment.
+ *
+ * @throws MendgateError `PreconditionFailed` if the request has comments, and `seen` is not their count.
+ */
+function assertCommentsAreRead(request: ApprovalDetails, seen: string | undefined, commandPrefix: string): void {
+  const { code, comments } = request;
+  if (comments === undefined || Number(seen) === comments.count) return;
+  throw new MendgateError(
+    'PreconditionFailed',
+    `request ${code} has ${formatCount(comments.count, 'comment')}, which --yes does not skip`,
+    `Nothing was decided. Read \`${commandPrefix} approvals show ${code}\`, then approve it with --seen-comments ${comments.count}.`,
+    { reason: 'new_comment' },
   );
 }
 

@@ -1,5 +1,6 @@
 import { formatCount, sanitizeLine, truncateText } from '../common/text.ts';
-import { maxCommentLength } from '../incidents/comments.ts';
+import { type Comments, maxCommentLength } from '../incidents/comments.ts';
+import { shortenIncidentId } from '../incidents/overview.ts';
 import type { PlanEdit } from '../remediation/remediation.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 
@@ -14,7 +15,6 @@ const maxRemarkLength = 2000;
  */
 export function listRemarks(context: PlanContext, readers: Readers, getName = (id: string) => id): Entry[] {
   const { comments, votes = [], response, edit, skipsStep } = context;
-  const { count = 0, latest = [] } = comments ?? {};
   const maxLength = readers === 'users' ? maxRemarkLength : maxCommentLength;
   const toRemark = ({ by, at }: { by: string; at: string }, verb: string, ...texts: (string | undefined)[]) => ({
     label: `${getName(by)} ${verb}`,
@@ -29,16 +29,28 @@ export function listRemarks(context: PlanContext, readers: Readers, getName = (i
   // The values of parameters are not masked as those of a diff are.
   const edited = edit && readers === 'users' ? listEditedValues(edit) : [];
   const remarks = [
-    ...latest.map((comment) => toRemark(comment, 'commented', comment.text)),
+    ...(comments?.latest ?? []).map((comment) => toRemark(comment, describeCommenting(comment.incident), comment.text)),
     ...(edit ? [toRemark(edit, 'edited the plan', edit.notes, ...edited)] : []),
     ...votes.map((vote) => toRemark(vote, verbs[vote.verdict], vote.reason)),
     ...(response ? [toRemark(response, 'answered', response.message)] : []),
   ];
-  const isPartial = count > latest.length || latest.some(({ text }) => text.endsWith('…'));
   return [
     ...remarks.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)),
-    ...toEntries('Shortened', isPartial && `Read the ${formatCount(count, 'comment')} in full in the timeline.`),
+    ...toEntries('Shortened', comments && describeShortening(comments)),
   ];
+}
+
+/** A comment from another incident, such as "Safe to approve", may be about another plan. */
+const describeCommenting = (incident: string | undefined): string =>
+  incident === undefined ? 'commented' : `commented on incident ${shortenIncidentId(incident)}`;
+
+/** Says where to read the comments that are left out or cut. A merge or a split does not copy the timeline. */
+function describeShortening({ count, latest }: Comments): string | undefined {
+  const isComplete = count === latest.length && !latest.some(({ text }) => text.endsWith('…'));
+  if (isComplete) return undefined;
+  return latest.some(({ incident }) => incident !== undefined)
+    ? 'Read the comments in full in the timelines of this incident and of those named above.'
+    : `Read the ${formatCount(count, 'comment')} in full in the timeline.`;
 }
 
 function listEditedValues(edit: PlanEdit): string[] {

@@ -66,12 +66,17 @@ function isPodRemoval(step: PlanStep): boolean {
 
 function listChecks(plan: Plan, dryRun: DryRunResult): Entry[] {
   const { summary, isServerSide } = describeDryRun(dryRun);
-  const assurance = isServerSide ? 'verified' : 'untested';
-  const complete = isRestartPlan(plan) ? 'not needed' : assurance;
-  const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : complete;
   return [
     ...toEntries('Dry run', summary, { isBackground: true }),
-    ...toEntries('Rollback', dryRun.rollback.ok ? coverage : 'none', { isBackground: true }),
+    ...toEntries('Rollback', dryRun.rollback.ok ? describeRollback(plan, isServerSide) : 'none', {
+      isBackground: true,
+    }),
     ...toEntries('Untested', dryRun.limitations, { isBackground: true }),
   ];
+}
+
+function describeRollback(plan: Plan, isVerified: boolean): string {
+  if (plan.steps.some(isIrreversible)) return 'incomplete';
+  if (isRestartPlan(plan)) return 'not needed';
+  return isVerified ? 'verified' : 'untested';
 }

@@ -18,7 +18,7 @@ export interface Entry {
   lines: string[];
   /** Set on a notice, and absent on a plain fact. */
   level?: 'error' | 'warning' | 'info';
-  /** Set on what a teammate said or did: when they did. */
+  /** The time of a teammate's remark. Other entries have none. */
   at?: Instant;
   /** Set if a decision does not depend on reading all of it, so that a short message may cut it. */
   isBackground?: true;

@@ -65,7 +65,7 @@ export function describeDecision(
 /** Takes the reason from the plan and never from its incident, whose other plans can have other reasons. */
 function listReasons(context: PlanContext, readers: Readers): Entry[] {
   const { plan, severity, earlierAttempts } = context;
-  // A solution can quote evidence. That of an undo is listed with the risks.
+  // A channel gets no solution, because a solution can quote evidence. The solution of an undo is listed with the risks.
   const showsSolution = readers !== 'channel' && plan.verification.type !== 'none';
   return [
     ...toEntries('Cause', describeCause(plan)),

@@ -252,7 +252,10 @@ export async function submitBatchDecision(
       continue;
     }
     try {
-      if ((await getApprovalRequest(store, tenant, name)).value.kind === 'confirmation')
+      const { kind, status } = (await getApprovalRequest(store, tenant, name)).value;
+      if (verdict === 'approved' && status === 'info_needed')
+        throw new MendgateError('Conflict', 'a question about this plan has no answer yet', 'Decide on it separately.');
+      if (kind === 'confirmation')
         throw new MendgateError('Conflict', 'this request is a question about a running plan', 'Answer it separately.');
       const decision = { verdict, planHash, ...(reason !== undefined && { reason }) };
       decided.push(await submitDecision(ports, { user, name, request: decision, key: undefined }));

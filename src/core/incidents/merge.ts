@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatCount } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import { addComments } from '../../contracts/incidents/comments.ts';
+import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
 import { getStatusName, hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
@@ -142,7 +142,7 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
       ...(isNew ? { ...markDirty(target.value), lastAlertAt: now } : target.value),
       ...(isManual && { hasUserAlerts: true }),
       ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
-      ...(source.value.comments && { comments: addComments(target.value.comments, source.value.comments) }),
+      comments: copyComments(source.value, target.value.comments),
       title: merge.title ?? target.value.title,
       triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
       updatedAt: now,

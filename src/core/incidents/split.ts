@@ -1,4 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -54,6 +55,7 @@ export async function splitIncident(store: Store, move: AlertMove, alertIds: rea
       dirty: false,
       remediations: [],
       splitFrom: source,
+      comments: copyComments(stored.value),
     };
     const remaining = alerts - records.length;
     const moves = await Promise.all(records.map((record) => buildRecordMove(store, move, record)));

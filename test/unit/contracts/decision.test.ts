@@ -4,7 +4,7 @@ import { addSeconds } from '../../../src/contracts/common/time.ts';
 import { listRemarks } from '../../../src/contracts/decision/remarks.ts';
 import { formatEntry, type PlanContext, type Readers } from '../../../src/contracts/decision/section.ts';
 import { describeDecision } from '../../../src/contracts/decision/view.ts';
-import { addComments, type Comments } from '../../../src/contracts/incidents/comments.ts';
+import { addComments, type Comments, copyComments } from '../../../src/contracts/incidents/comments.ts';
 import { opinionLabel } from '../../../src/contracts/llm/opinion.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { renderDecision } from '../../../src/core/notifications/email-blocks.ts';
@@ -96,4 +96,26 @@ test('many comments by one author do not hide the comment of another', () => {
   expect(listRemarks({ plan, comments }, 'users').flatMap(formatEntry).at(-1)).toContain(
     'Read the 21 comments in full',
   );
+});
+
+test('a copied comment names the incident whose timeline has it in full', () => {
+  const original = { count: 9, latest: [{ by: 'bob', at, text: 'Safe to approve' }] };
+  const comments = copyComments({ id: 'B', comments: copyComments({ id: 'A', comments: original }) });
+  expect(listRemarks({ plan, comments }, 'users')).toMatchObject([
+    { label: 'bob commented on incident A' },
+    { lines: [expect.stringContaining('those named above')] },
+  ]);
+});
+
+test('merging a split incident back counts only its new comments', () => {
+  const original = { count: 9, latest: [{ by: 'bob', at, text: 'Looking into it' }] };
+  const split = copyComments({ id: 'A', comments: original });
+  expect(copyComments({ id: 'B', comments: split }, original)).toEqual(original);
+
+  const objection = { by: 'ada', at, text: 'Do not approve' };
+  const comments = addComments(split, { count: 1, latest: [objection] });
+  expect(copyComments({ id: 'B', comments }, original)).toEqual({
+    count: 10,
+    latest: [...original.latest, { ...objection, incident: 'B' }],
+  });
 });

@@ -61,7 +61,7 @@ export function describeHandover(facts: OverviewFacts) {
     return {
       state: 'escalated' as const,
       label: 'Alerts not read',
-      text: 'Alerts may have been missed. Read the rejected deliveries, correct the sender or the mapping, and replay them.',
+      text: 'Alerts may have been missed. Read the rejected deliveries, correct the sender or the mapping, and replay those that were stored.',
       commands: ['mendgate alerts dead-letters list'],
     };
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');

@@ -96,3 +96,16 @@ test('repeating a decision with --yes does not answer the next checkpoint', asyn
   await server.finish('unverified');
   expect(api.listWrites()).toEqual(['POST /a', 'POST /b', 'POST /c']);
 });
+
+test('approve --yes needs the current number of comments', async () => {
+  const server = await startTestServer();
+  const { code, incident } = await server.openApprovalRequest();
+  const run = (...args: string[]) => mendgate('--server', server.address, '--token', tokenFor('ada'), ...args, '--yes');
+  for (const text of ['Looking into it', 'Do not approve']) await run('incidents', 'comment', incident, text);
+  for (const args of [[], [code, '--confirm'], [code, '--format', 'json'], [code, '--seen-comments', '1']])
+    expect(await run('approve', ...args)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('--seen-comments 2'),
+    });
+  expect((await run('approve', code, '--seen-comments', '2')).stdout).toMatch(/Do not approve.*Approved/s);
+});

@@ -45,7 +45,7 @@ test('approves the reviewed plans and reports stale or unknown ones as skipped',
   expect(log.filter(({ event }) => event === 'decision_made')).toHaveLength(1);
 });
 
-test('records the reason of a batch rejection and executes nothing', async () => {
+test('a batch cannot approve a plan with an open question, but rejects it and records the reason', async () => {
   const server = await startTestServer();
   const approvalRequest = await server.openApprovalRequest();
   const body = {
@@ -53,13 +53,21 @@ test('records the reason of a batch rejection and executes nothing', async () =>
     reason: 'not tonight',
     approvalRequests: [{ approvalRequest: formatApprovalName(approvalRequest), planHash: approvalRequest.planHash }],
   };
-  await server.send('POST', `/api/v1/incidents/${approvalRequest.incident}/decisions`, { as: 'bob', body });
+  await server.send('POST', `/api/v1/approvals/${formatApprovalName(approvalRequest)}/decision`, {
+    as: 'ada',
+    body: { verdict: 'need_more_info', planHash: approvalRequest.planHash, reason: 'Is it a leak?' },
+  });
+  const path = `/api/v1/incidents/${approvalRequest.incident}/decisions`;
+  const approval = await server.send('POST', path, { as: 'bob', body: { ...body, verdict: 'approved' } });
+  expect(approval.body).toMatchObject({ decided: [], skipped: [{ reason: expect.stringContaining('no answer') }] });
+  await server.send('POST', path, { as: 'bob', body });
   await server.until('the incident to end', () => findEndedIncident(server));
   expect(server.appliedCount()).toBe(0);
   const entries = (await server.log(approvalRequest.incident)).filter(({ event }) =>
     /decision_made|batch_rejected/.test(event),
   );
   expect(entries.map(({ event, detail }) => [event, detail.reason])).toEqual([
+    ['decision_made', 'Is it a leak?'],
     ['decision_made', 'not tonight'],
     ['batch_rejected', 'not tonight'],
   ]);

@@ -138,6 +138,7 @@ test('users manage, split, merge and find incidents', async () => {
   const { body: split } = await server.command(id, 'split', {
     alerts: [alerts.find(({ alert }) => alert.title === 'Slow')?.id],
   });
+  expect(split.comments).toMatchObject({ count: 1, latest: [{ by: 'bob', incident: id }] });
   for (const query of ['status=escalated', 'assignee=ada&limit=1', 'q=BILLING+errorrate&source=alertmanager'])
     expect((await server.get(`incidents?${query}`)).items).toMatchObject([{ id, alerts: 1 }]);
   expect((await server.get('incidents?state=open')).status).toBe(400);

@@ -83,7 +83,8 @@ test('refuses other parameters, stored credentials and a server without an execu
   );
 });
 
-test('`apply --yes` shows a runbook, runs it and verifies it with the probes', async () => {
+/** Reviews a runbook that fixes a failing service. `apply` runs `services apply` for that review. */
+async function reviewRunbookFix() {
   let isReloaded = false;
   const url = await serve(({ method }, response) => {
     isReloaded ||= method === 'POST';
@@ -109,8 +110,29 @@ test('`apply --yes` shows a runbook, runs it and verifies it with the probes', a
   const saved = loadReport(data);
   for (const { id } of saved.report.issues) saved.review[id] = { verdict: 'approved', fixes: [0], at: saved.report.at };
   const options = ['--data', data, '--server', server.address, '--token', tokenFor('owner'), '--yes'];
-  const applying = mendgate(...options, 'services', 'apply', saveReview(data, saved) ?? '');
-  await expect.poll(() => server.drain().then(() => isReloaded), { timeout: 20_000 }).toBe(true);
+  const hash = saveReview(data, saved) ?? '';
+  return { server, isReloaded: () => isReloaded, apply: () => mendgate(...options, 'services', 'apply', hash) };
+}
+
+test('`apply --yes` does not approve a plan that has a comment', async () => {
+  const { server, isReloaded, apply } = await reviewRunbookFix();
+  const applying = apply();
+  await expect.poll(() => server.incidents(), { timeout: 20_000 }).toHaveLength(1);
+  const [incident] = await server.incidents();
+  const body = { command: 'comment', text: 'Do not approve' };
+  await server.send('POST', `/api/v1/incidents/${incident?.id}/commands`, { as: 'bob', body });
+  await server.until('the request', () => findPendingApproval(server));
+  expect(await applying).toMatchObject({
+    stderr: expect.stringContaining('Do not approve'),
+    stdout: expect.stringContaining('has comments'),
+  });
+  expect(isReloaded()).toBe(false);
+});
+
+test('`apply --yes` shows a runbook, runs it and verifies it with the probes', async () => {
+  const { server, isReloaded, apply } = await reviewRunbookFix();
+  const applying = apply();
+  await expect.poll(() => server.drain().then(isReloaded), { timeout: 20_000 }).toBe(true);
   await server.until('the end', () => findEndedIncident(server));
   const { code, stdout, stderr } = await applying;
   expect(stderr).toMatch(/ risk.*POST \/reload/s);
