@@ -10,29 +10,9 @@ import {
 } from '../../../../src/contracts/remediation/remediation.ts';
 import { applyDecision } from '../../../../src/core/approvals/decisions.ts';
 import { deriveShortCode } from '../../../../src/core/approvals/requests.ts';
+import { buildApprovalRequest, planHash } from './fixtures.ts';
 
-const planHash = 'a'.repeat(64);
 const now = '2026-03-01T08:00:00.000Z';
-const buildApprovalRequest = (overrides: Partial<ApprovalRequest> = {}): ApprovalRequest => ({
-  id: 'h',
-  kind: 'plan_approval',
-  tenant: 'default',
-  incident: 'i',
-  remediation: 'r',
-  proposal: 'p',
-  planHash,
-  code: 'bcdfg',
-  status: 'pending',
-  requiredApprovals: 1,
-  approvals: [],
-  openedAt: '2026-03-01T07:00:00.000Z',
-  expiresAt: '2026-03-01T08:00:00.001Z',
-  generation: 1,
-  risk: 'medium',
-  encryptedToken: 's',
-  acknowledged: false,
-  ...overrides,
-});
 const buildUser = (id: string): User => ({ id, tenant: 'default', roles: ['approver'], name: id });
 const buildDecision = (request: Partial<DecisionRequest> = {}): DecisionRequest => ({
   verdict: 'approved',

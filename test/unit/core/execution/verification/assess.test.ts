@@ -1,75 +1,28 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
-import type {
-  Indicator,
-  Measurement,
-  Rollout,
-  Verification,
-} from '../../../../../src/contracts/remediation/verification.ts';
+import type { Indicator, Measurement } from '../../../../../src/contracts/remediation/verification.ts';
 import { assess, hasFaultReturned } from '../../../../../src/core/execution/verification/assess.ts';
 import { concludeVerification } from '../../../../../src/core/execution/verification/conclude.ts';
-import { selectBefore } from '../../../../../src/core/execution/verification/timeline.ts';
-import { buildTemplatePlan, recoverySettings } from '../../../../support/builders/measured-fix.ts';
-
-const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
-const stepSeconds = 20;
-const maxSeconds = 1500;
-const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
-  '.': { is: 'good', value: 0, total: 100 },
-  ',': { is: 'good', value: 0, total: 1 },
-  _: { is: 'good', total: 0 },
-  '~': { is: 'pending' },
-  '?': { is: 'unknown' },
-  X: { is: 'bad', value: 1, total: 100 },
-};
-
-/**
- * Draws an indicator. Each character is 20 seconds, `|` is the fix, and the last character goes on. A digit says how many
- * tenths fail, and `symbols` has the other characters.
- */
-const draw =
-  (id: string, kind: Indicator['kind'], defaults: Partial<Indicator> = {}) =>
-  (drawing: string, fields: Partial<Indicator> = {}): Indicator => {
-    const [before = '', after = ''] = drawing.split('|');
-    const measurements = [...before, ...after.padEnd(maxSeconds / stepSeconds, after.at(-1))].map(
-      (symbol, index): Measurement => {
-        const from = (index - before.length) * stepSeconds;
-        return {
-          from,
-          to: from + stepSeconds,
-          ...(symbols[symbol] ?? { is: 'bad', value: Number(symbol) / 10, total: 100 }),
-        };
-      },
-    );
-    const common = { id, name: id, reader: id, kind, resource: cart, measurements };
-    return { ...common, relation: 'affected', evidence: 'direct', ...defaults, ...fields };
-  };
-const requests = draw('requests', 'requests');
-const caller = draw('caller', 'requests', { resource: { ...cart, name: 'web' } });
-const pods = draw('pods', 'availability');
-const errors = draw('errors', 'errors');
-const frequentErrors = draw('errors', 'errors', { pauseSeconds: 3 });
-const counts = draw('counts', 'requests', { stepSeconds: 15 });
-const metric = draw('metric', 'metric', { lagSeconds: 300 });
-const cause = draw('cause', 'cause', { evidence: 'indirect' });
-const alert = draw('alert', 'alert', { evidence: 'indirect' });
-const leak = draw('leak', 'trend', { evidence: 'weak' });
-const control = draw('control', 'requests', { relation: 'control' });
-const neighbor = draw('neighbor', 'availability', { relation: 'neighbor' });
-const otherFault = draw('other fault', 'availability', { relation: 'other_fault' });
-
-type Options = Pick<Verification, 'hasBacklog' | 'otherFix'> & { rollout?: Partial<Rollout>; plan?: Partial<Plan> };
-
-/** Returns what has been measured some seconds after the fix. */
-const measureUntil = (seconds: number, indicators: Indicator[], { rollout, hasBacklog, otherFix }: Options = {}) =>
-  ({
-    indicators: indicators.map((item) => ({ ...item, measurements: selectBefore(item.measurements, seconds) })),
-    rollout: { is: 'complete', effectAt: 0, waitedSeconds: seconds, ...rollout },
-    elapsedSeconds: seconds,
-    settings: recoverySettings,
-    hasBacklog,
-    otherFix,
-  }) as Verification;
+import { buildTemplatePlan } from '../../../../support/builders/measured-fix.ts';
+import {
+  alert,
+  caller,
+  cart,
+  cause,
+  control,
+  counts,
+  errors,
+  frequentErrors,
+  leak,
+  maxSeconds,
+  measureUntil,
+  metric,
+  neighbor,
+  type Options,
+  otherFault,
+  pods,
+  requests,
+  stepSeconds,
+} from './drawings.ts';
 
 /** Describes the first verdict that is not `pending`, its time, and what follows from it. */
 function judge(indicators: Indicator[], options: Options = {}): string {
@@ -106,6 +59,9 @@ test.for<[string, Indicator[], string, Options?]>([
   ['a burst follows a right fix', [requests('55|.5555.')], fixed(200)],
   ['a source fails briefly', [requests('55|.??.')], fixed(120)],
   ['few requests follow a long gap', [requests('XX|????,????,')], fixed(340)],
+  ['a log goes on without its error', [errors('55|.')], fixed(60)],
+  ['another fault has ended too', [pods('X|.'), otherFault('|XX.')], fixed(60)],
+  ['pods recover, and count no requests', [pods('X|_')], fixed(60)],
   ['the cause remains', [requests('55|.')], 'recovered at 60: mitigated', { plan: { remainingCause: 'it leaks' } }],
   ['errors outlast the fix', [requests('55|1111111.')], 'recovered at 280: unrelated'],
   ['errors ended before the fix', [requests('55...|.')], 'recovered at 60: unrelated'],
@@ -120,6 +76,12 @@ test.for<[string, Indicator[], string, Options?]>([
   ['more requests fail', [requests('55|X')], 'worse at 40: roll_back'],
   ['a restored state fails more requests', [requests('55|X')], 'worse at 40: roll_back', restore],
   ['a caller begins to fail', [requests('55|5'), caller('..|5'), control('..|.')], 'worse at 40: roll_back'],
+  ['one of two failures has grown', [requests('??|5'), caller('..|5')], 'worse at 40: confirm'],
+  ['a second failure begins late', [requests('55|5'), caller('..|..5')], 'worse at 80: roll_back'],
+  ['only one of two symptoms lags', [metric('55|5'), requests('55|X')], 'worse at 40: roll_back'],
+  ['pods that served some requests are lost', [requests('55|5'), pods('.|X')], 'worse at 40: roll_back'],
+  ['an outage spreads to a caller', [requests('XX|X'), caller('..|5')], 'worse at 40: roll_back'],
+  ['a metric was good before', [metric('..|9', { lagSeconds: 0 })], 'worse at 40: roll_back'],
   ['new pods crash', [pods('.|X')], 'worse at 20: roll_back', { rollout: { is: 'failed' } }],
   ['a metric multiplies', [metric('11|9', { lagSeconds: 0 })], 'worse at 40: confirm', restore],
   ['the rollout could not be followed', [pods('.|?.'), requests('55|X')], 'worse at 40: confirm'],
@@ -136,6 +98,22 @@ test.for<[string, Indicator[], string, Options?]>([
   ['the rollout stalls', [pods('X|X')], 'no_effect at 20: roll_back', { rollout: { is: 'stalled' } }],
   ['pods that served nothing are lost', [requests('XX|X'), pods('.|X')], 'no_effect at 40: roll_back'],
   ['a control has always failed', [requests('55|5'), control('55|5')], 'no_effect at 60: roll_back'],
+  ['a control never had a good request', [requests('55|5'), control('__|5')], 'no_effect at 60: roll_back'],
+  ['a metric stays level', [metric('55|5', { lagSeconds: 0 })], 'no_effect at 60: roll_back'],
+  ['what was good was briefly unreadable', [requests('55|5'), caller('..|?.')], 'no_effect at 60: roll_back'],
+  ['what is good has no baseline', [requests('55|5'), caller('??|.')], 'no_effect at 60: roll_back'],
+  ['there were no requests before', [requests('__|5')], 'no_effect at 40: confirm'],
+  ['more failed just before the fix', [requests('5558|5')], 'no_effect at 60: confirm'],
+  [
+    'pods become ready, and their metric stays bad',
+    [pods('X|.'), metric('55|5', { lagSeconds: 0 })],
+    'no_effect at 60: confirm',
+  ],
+  [
+    'a caller relapses beside an unchanged failure',
+    [requests('55|5'), caller('55|.5', { resource: undefined })],
+    'no_effect at 260: confirm',
+  ],
   ['the earlier state is unknown', [requests('??|5')], 'no_effect at 40: confirm'],
   ['the earlier state is out of date', [requests('55??|5')], 'no_effect at 60: confirm'],
   ['an improvement may have been missed', [requests('55|?5')], 'no_effect at 80: confirm'],
@@ -156,6 +134,17 @@ test.for<[string, Indicator[], string, Options?]>([
   ['a caller fails while the only symptom lags', [metric('55|5'), caller('..|5')], doubt('mixed', 40)],
   ['one recovers and another fails', [pods('X|.'), caller('..|5')], doubt('mixed', 40)],
   ['a control fails too', [requests('55|X'), control('..|5')], doubt('disturbed', 40)],
+  ['a neighbor fails too', [requests('55|X'), neighbor('.|5')], doubt('disturbed', 40)],
+  [
+    'a neighbor is unreadable during a partial fix',
+    [requests('55|.'), caller('55|5'), neighbor('.|?')],
+    doubt('unreadable', 60),
+  ],
+  [
+    'only an alert and a lagging metric showed the fault',
+    [metric('55|5'), alert('X|X'), caller('..|5')],
+    doubt('mixed', 40),
+  ],
   ['a control is unreadable during a failure', [requests('55|X'), control('..|?')], doubt('unreadable', 40)],
   ['nothing changes, and what was good is unreadable', [requests('55|5'), errors('..|?')], doubt('unreadable', 60)],
   [
@@ -225,6 +214,8 @@ test('a wait beyond the configured window says what it is for', () => {
 test.for<[string, Indicator[], boolean]>([
   ['requests fail for a minute', [requests('55|.....555')], true],
   ['the finding is back', [cause('X|.......X')], true],
+  ['one of two workloads fails', [requests('55|.....555'), caller('55|.')], true],
+  ['the finding stays away', [cause('X|.')], false],
   ['requests fail briefly', [requests('55|.......5')], false],
   ['a control fails too', [requests('55|.....555'), control('..|.....555')], false],
   ['a source is down', [requests('55|.....???')], false],
@@ -237,4 +228,27 @@ test('a partial fix names what has improved, and what could not be read', () => 
   expect(message).toBe(
     'Not recovered: 50 % of caller failed; errors could not be read. An improvement shows in requests.',
   );
+});
+
+test.for<[RegExp, Indicator[], number, Options?]>([
+  [/^no_symptom: Applied, not verified: nothing that was measured/, [pods('.|.')], 60],
+  [/^other_fault: .* have ended, but other fault/, [pods('X|.'), otherFault('|X')], 60],
+  [/failed\. The cause may lie elsewhere, because 50 % of control/, [requests('55|X'), control('..|5')], 40],
+  [/failed, and the rollout has not ended/, [requests('55|X')], 40, { rollout: { is: 'running' } }],
+  [/^rollout: Not recovered yet/, [pods('X|.')], 60, { rollout: { is: 'running' } }],
+  [/^partial: /, [pods('X|X'), caller('55|.')], 60, { rollout: { is: 'stalled' } }],
+  [/although pods got better/, [pods('X|.'), caller('..|5')], 40],
+  [/metric cannot show the fix yet/, [metric('55|5'), caller('..|5')], 40],
+  [/^alert: Checks pass; alert/, [pods('X|.'), alert('X|~~X')], 60],
+  [/^window: .*alert could not be read/, [pods('X|.'), alert('X|?')], 60],
+  [/^window: All checks have passed for 20 s/, [pods('X|~~.'), caller('..|~~.'), alert('X|X')], 60],
+  [/^window: All checks have passed for 20 s/, [requests('5...5|.')], 20],
+  [/^window: Not recovered yet: caller could not be read/, [pods('X|~~.'), caller('..|..?')], 60],
+  [/^window: All checks/, [pods('X|.')], 40, { rollout: { waitedSeconds: 999 } }],
+  [/^window: Applied, not verified/, [pods('X|.'), caller('..|~.')], 40, { rollout: { waitedSeconds: 980 } }],
+  [/there is no measurement of alert/, [alert('X|.'), otherFault('|.')], 0],
+  [/there is no measurement of requests/, [requests('55|.')], 0],
+])('the reason and the message match %s', ([expected, indicators, seconds, options]) => {
+  const { reason, message } = assess(measureUntil(seconds, indicators, options));
+  expect(`${reason}: ${message}`).toMatch(expected);
 });

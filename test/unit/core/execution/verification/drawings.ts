@@ -1,0 +1,78 @@
+import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
+import type {
+  Indicator,
+  Measurement,
+  Rollout,
+  Verification,
+} from '../../../../../src/contracts/remediation/verification.ts';
+import { selectBefore } from '../../../../../src/core/execution/verification/timeline.ts';
+import { recoverySettings } from '../../../../support/builders/measured-fix.ts';
+
+export const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+export const stepSeconds = 20;
+export const maxSeconds = 1500;
+const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
+  '.': { is: 'good', value: 0, total: 100 },
+  ',': { is: 'good', value: 0, total: 1 },
+  _: { is: 'good', total: 0 },
+  '~': { is: 'pending' },
+  '?': { is: 'unknown' },
+  s: { is: 'bad', value: 0.01, total: 100 },
+  b: { is: 'bad' },
+  X: { is: 'bad', value: 1, total: 100 },
+};
+
+/**
+ * Draws an indicator. Each character is 20 seconds, `|` is the fix, and the last character goes on. A digit says how many
+ * tenths fail, and `symbols` has the other characters.
+ */
+const draw =
+  (id: string, kind: Indicator['kind'], defaults: Partial<Indicator> = {}) =>
+  (drawing: string, fields: Partial<Indicator> = {}): Indicator => {
+    const [before = '', after = ''] = drawing.split('|');
+    const measurements = [...before, ...after.padEnd(maxSeconds / stepSeconds, after.at(-1))].map(
+      (symbol, index): Measurement => {
+        const from = (index - before.length) * stepSeconds;
+        return {
+          from,
+          to: from + stepSeconds,
+          ...(symbols[symbol] ?? { is: 'bad', value: Number(symbol) / 10, total: 100 }),
+        };
+      },
+    );
+    const common = { id, name: id, reader: id, kind, resource: cart, measurements };
+    return { ...common, relation: 'affected', evidence: 'direct', ...defaults, ...fields };
+  };
+export const requests = draw('requests', 'requests');
+export const caller = draw('caller', 'requests', { resource: { ...cart, name: 'web' } });
+export const pods = draw('pods', 'availability');
+export const errors = draw('errors', 'errors');
+export const frequentErrors = draw('errors', 'errors', { pauseSeconds: 3 });
+export const counts = draw('counts', 'requests', { stepSeconds: 15 });
+export const metric = draw('metric', 'metric', { lagSeconds: 300 });
+export const cause = draw('cause', 'cause', { evidence: 'indirect' });
+export const alert = draw('alert', 'alert', { evidence: 'indirect' });
+export const leak = draw('leak', 'trend', { evidence: 'weak' });
+export const control = draw('control', 'requests', { relation: 'control' });
+export const neighbor = draw('neighbor', 'availability', { relation: 'neighbor' });
+export const otherFault = draw('other fault', 'availability', { relation: 'other_fault' });
+
+export type Options = Pick<Verification, 'hasBacklog' | 'otherFix'> & {
+  rollout?: Partial<Rollout>;
+  plan?: Partial<Plan>;
+};
+
+/** Returns what has been measured some seconds after the fix. */
+export const measureUntil = (
+  seconds: number,
+  indicators: Indicator[],
+  { rollout, hasBacklog, otherFix }: Options = {},
+) =>
+  ({
+    indicators: indicators.map((item) => ({ ...item, measurements: selectBefore(item.measurements, seconds) })),
+    rollout: { is: 'complete', effectAt: 0, waitedSeconds: seconds, ...rollout },
+    elapsedSeconds: seconds,
+    settings: recoverySettings,
+    hasBacklog,
+    otherFix,
+  }) as Verification;
