@@ -94,6 +94,8 @@ interface RequestFault {
   /** The share just before the fix, if the fault never paused. */
   easedShare: number | undefined;
   pauseSeconds: number;
+  /** Whether it outlasted {@link sustainedSeconds} and never returned from a pause, so that it had no bursts. */
+  wasSteady: boolean;
   requestsPerSecond: number;
 }
 
@@ -120,7 +122,8 @@ function compareRequests(fault: RequestFault, period: Timeline): Comparison {
   }
   // This is at least two standard deviations of a share among so many requests.
   const chance = 1 / Math.sqrt(total);
-  return hasSample && share >= meanShare + Math.max(burstFactor * spread + margin, chance) ? 'worse' : 'elevated';
+  const burst = fault.wasSteady ? 0 : burstFactor * spread;
+  return hasSample && share >= meanShare + Math.max(burst + margin, chance) ? 'worse' : 'elevated';
 }
 
 /** Requests can take minutes to recover after a right fix, as when connections are replaced one by one. */
@@ -136,7 +139,8 @@ function describeFault(indicator: Indicator): RequestFault {
   const fault = before.slice(before.findIndex(isBad));
   const mean = getMeanValue(fault) ?? 0;
   const lastPause = sumSeconds(selectLastRun(fault, 'good'));
-  const longestPause = Math.max(lastPause, getMeasuredPause(indicator) - stepSeconds);
+  const measuredPause = getMeasuredPause(indicator);
+  const longestPause = Math.max(lastPause, measuredPause - stepSeconds);
   // A period that begins with a burst has whole cycles once its last pause is completed.
   const getCycleShare = (period: Timeline) =>
     ((getMeanValue(period) ?? 0) * sumSeconds(period)) / (sumSeconds(period) + longestPause - lastPause);
@@ -147,7 +151,8 @@ function describeFault(indicator: Indicator): RequestFault {
     meanShare,
     sustainedShare: Math.max(mean, ...listSustainedShares(fault)),
     easedShare: fault.every(isBad) ? getLatestShare(indicator) : undefined,
-    pauseSeconds: Math.max(lastPause, getMeasuredPause(indicator)),
+    pauseSeconds: Math.max(lastPause, measuredPause),
+    wasSteady: measuredPause === 0 && sumSeconds(selectFailure(fault)) > sustainedSeconds,
     requestsPerSecond: sumTotals(fault) / sumSeconds(fault),
   };
 }
