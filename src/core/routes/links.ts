@@ -1,3 +1,4 @@
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
@@ -88,8 +89,7 @@ async function loadLinkDetails(
   const { what } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
-    // A command's output can have a customer's data, and a link is not a sign-in.
-    approvalRequest: { ...details, previousOutput: undefined },
+    approvalRequest: omitRawValues(details),
     incident: {
       id,
       title,
@@ -112,6 +112,17 @@ async function loadLinkDetails(
   });
   const canEmail = site.sendSignInEmail !== undefined && !requiresSso(site, recipient);
   return { ...response, ...(canEmail && { signInEmail: recipient.email }) };
+}
+
+/** A link is not a sign-in. As in the email, it shows no command output and no raw values of an edit, which a refusal can quote. */
+function omitRawValues({ previousOutput: _output, edit, inputError, ...details }: ApprovalDetails): ApprovalDetails {
+  // The parameters of an edited plan repeat the values of the edit.
+  const plan = { ...details.plan, action: { ...details.plan.action, params: {} } };
+  return {
+    ...details,
+    ...(edit && { plan, edit: { ...edit, before: {}, after: {} } }),
+    ...(inputError && { inputError: 'Open the incident to see why the values were refused.' }),
+  };
 }
 
 /** Converts a stored finding, taking the affected workloads from the incident's diagnosis. */

@@ -170,6 +170,23 @@ describe('opening a link', () => {
       expect(response.bytes.toString()).not.toContain(hidden);
   });
 
+  test('withholds the raw values of an edit and of its refusal', async () => {
+    const { server, approvalRequest, linkFor, open } = await setup();
+    const { store } = server.ports;
+    const key = keys.proposal(tenant, approvalRequest.incident, approvalRequest.proposal);
+    const stored = await requireItem(store, schemas.proposal, key, 'proposal');
+    const values = { value: 'typed-by-bob' };
+    const edit = { proposal: 'earlier', by: 'bob', at: server.now(), before: values, after: values };
+    const plan = { ...stored.value.plan, action: { ...stored.value.plan.action, params: values } };
+    await store.write([
+      updateItem(schemas.proposal, stored, { ...stored.value, plan, edit, inputError: 'typed-by-bob is invalid' }),
+    ]);
+
+    const response = await open(linkFor('ada'));
+    expect(response.body).toMatchObject({ approvalRequest: { edit: { by: 'bob' }, inputError: expect.any(String) } });
+    expect(response.bytes.toString()).not.toContain('typed-by-bob');
+  });
+
   test('returns a plan hash that can be approved', async () => {
     const { server, linkFor, open } = await setup();
     const { approvalRequest } = OpenLinkResponse.parse((await open(linkFor('ada'))).body);
