@@ -31,6 +31,10 @@ import { loadDecisionInput } from './decide.ts';
 /** Limits the evaluation of one page of a replay, during which the server does nothing else. */
 const maxPageCost = 4 * maxPolicyCost;
 
+/** A simulation has no incident, so the doubts about one do not apply to it. */
+const monitorAssumption =
+  'This assumes that a monitor sent the alert and identified its target. The same alert from a user can need approval, with or without a severity.';
+
 function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): ApprovalRules {
   if (policy) assertValidPolicy(policy);
   return { ...saved, policy: policy ?? saved.policy, autonomy: autonomy ?? saved.autonomy };
@@ -42,7 +46,7 @@ function toOutcome({ policy: { band, matched, verdict, reason, warning }, freeze
 }
 
 /**
- * Triages an alert and decides on an assumed plan that passed its dry run and has no track record. It reads only settings.
+ * Triages a monitor's alert and decides on an assumed plan that passed its dry run and has no track record. It reads only settings.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft, or an unknown action or cause.
  */
@@ -69,7 +73,9 @@ export async function simulatePolicy(
     });
     const { requiredApprovals, notBefore } = decision;
     const hourlyLimits = listHourlyLimits(rules.policy, facts).map(({ name }) => name);
-    return { ...toOutcome(decision), plan, requiredApprovals, notBefore, hourlyLimits };
+    const outcome = toOutcome(decision);
+    const reason = outcome.verdict === 'allow' ? `${outcome.reason} ${monitorAssumption}` : outcome.reason;
+    return { ...outcome, reason, plan, requiredApprovals, notBefore, hourlyLimits };
   });
   return { at, triage, outcomes: triage.actionable ? outcomes : [] };
 }

@@ -240,6 +240,28 @@ test('a preview applies a draft policy and draft autonomy together, and ignores 
   expect(await warn("plan.action == 'runbook.flsuh'")).toBe('There is no runbook named flsuh.');
 });
 
+test('the CLI saves a policy with a new warning only after a confirmation', async () => {
+  const server = await start();
+  const set = (...args: string[]) =>
+    mendgate('--server', server.address, '--token', tokenFor('owner'), 'config', 'set', 'policy', ...args);
+  const readPolicy = async () => (await server.ports.settings.read(tenant, 'policy')).value;
+  const freezes = [{ ...always, when: "target.cluster == 'prdo'" }];
+  const typo = `freezes=${JSON.stringify(freezes)}`;
+  const stderr = 'Warning: No cluster named prdo is connected.\n';
+
+  expect(await set(typo)).toMatchObject({ code: 2, stderr: expect.stringContaining(stderr) });
+  expect(await readPolicy()).toEqual(server.policy);
+  expect(await set(typo, '--yes')).toMatchObject({ code: 0, stderr });
+  expect(await readPolicy()).toMatchObject({ freezes });
+  expect(await set('resolution_requires_approval=true')).toMatchObject({ code: 0, stderr });
+});
+
+test('a simulated auto-approval says that it assumes an alert from a monitor', async () => {
+  const server = await start();
+  expect((await server.simulate({}))?.reason).toMatch(/^Auto-approved.*a monitor sent.*from a user can need approval/);
+  expect((await server.simulate({ defaultBand: 'REVIEW' }))?.reason).not.toContain('monitor');
+});
+
 test('a plan that a freeze holds does not run once its approver is removed', async () => {
   const server = await start();
   await server.save({ freezes: [{ ...always, end: addSeconds(server.now(), 240).slice(0, 16) }] });
