@@ -17,6 +17,12 @@ export function hashWrites(plan: Plan): string | undefined {
   return writes.length === 0 ? undefined : hashJson(copyAsJson({ writes })).slice(0, 20);
 }
 
+/** Of several findings whose plans make the same writes, keeps only the first. One without a complete plan is kept. */
+export function omitRepeatedWrites<T>(findings: readonly T[], getPlan: (finding: T) => Plan | undefined): T[] {
+  const hashes = findings.map(getPlan).map((plan) => plan && hashWrites(plan));
+  return findings.filter((_, index) => hashes[index] === undefined || hashes.indexOf(hashes[index]) === index);
+}
+
 const toParts = ({ action, pattern: cause, confidence, parts = [] }: Plan) =>
   [{ action: action.id, risk: action.risk }, ...parts].map((part) => ({ cause, confidence, ...part }));
 

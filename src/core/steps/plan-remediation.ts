@@ -23,7 +23,7 @@ import {
 } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { findRecommended } from '../planning/opinions.ts';
-import { hashWrites } from '../planning/same-writes.ts';
+import { omitRepeatedWrites } from '../planning/same-writes.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
 import { commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -118,11 +118,7 @@ const formatObject = ({ analysis: { object } }: FindingRecord): string => `${obj
 
 const isLlmDraft = ({ finding }: Draft): boolean => getOrigin(finding.analysis) === 'llm';
 
-/** Of several findings whose plans make the same writes, only the first gets a request. */
-function omitRepeatedWrites(drafts: readonly Draft[]): Draft[] {
-  const hashes = drafts.map(({ draft }) => ('proposal' in draft ? hashWrites(draft.proposal.plan) : undefined));
-  return drafts.filter((_, index) => hashes[index] === undefined || hashes.indexOf(hashes[index]) === index);
-}
+const getPlan = ({ draft }: Draft) => ('proposal' in draft ? draft.proposal.plan : undefined);
 
 /** Drafts a proposal for each finding to plan for. If the fix that an LLM recommends gets none, the rules' are tried. */
 async function draftProposals(
@@ -155,7 +151,7 @@ async function draftProposals(
     if (findings.length > maxRemediations) return [];
     const selected = findings.flatMap((finding) => findRecord(finding) ?? []);
     const pending = selected.filter((finding) => !drafts.has(finding));
-    if (pending.length === 0) return omitRepeatedWrites([...drafts.values()]);
+    if (pending.length === 0) return omitRepeatedWrites([...drafts.values()], getPlan);
     // The approver gets one request, with the fixes of the other findings as alternatives.
     const others = (findings[0] === recommended && drafts.size === 0 ? relevant : [])
       .filter((finding) => finding !== recommended)

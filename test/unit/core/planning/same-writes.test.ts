@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
-import { mergeIdenticalPlans } from '../../../../src/core/planning/same-writes.ts';
+import { mergeIdenticalPlans, omitRepeatedWrites } from '../../../../src/core/planning/same-writes.ts';
 import { appliesTo } from '../../../../src/core/policy/conditions.ts';
 import { evaluatePolicy } from '../../../../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../../../src/core/policy/facts.ts';
@@ -84,4 +84,13 @@ test.each([
 ])('the restriction %s is %s under either name', (when, expected) => {
   expect(appliesTo({ when }, getMergedFacts([image, rollback, revert]))).toBe(expected);
   expect(appliesTo({ when }, getMergedFacts([rollback, image, revert]))).toBe(expected);
+});
+
+test.for<[string, (Plan | undefined)[], number[]]>([
+  ['the first of those with identical writes', [image, elsewhere, rollback, revert], [0, 1]],
+  ['those that write other values', [image, planAs('workload.set-image', 'cart:1')], [0, 1]],
+  ['those that still need values', [incomplete, incomplete], [0, 1]],
+  ['those without a plan', [undefined, image, undefined], [0, 1, 2]],
+])('of several findings, planning keeps %s', ([, plans, kept]) => {
+  expect(omitRepeatedWrites([...plans.keys()], (finding) => plans[finding])).toEqual(kept);
 });
