@@ -12,7 +12,13 @@ const info = { level: 'info' } as const;
 /** Lists what can go wrong with a plan: the result of the safety check, other notices, and what the dry run showed. */
 export function listRisks(context: PlanContext): Entry[] {
   const { plan, dryRun, kind, confirmation } = context;
-  const entries = [...describeSafety(context), ...listNotices(context), ...(dryRun ? listChecks(plan, dryRun) : [])];
+  const entries = [
+    ...describeSafety(context),
+    ...listObjections(context),
+    ...listRollbackLimits(context),
+    ...listFixLimits(plan),
+    ...(dryRun ? listChecks(plan, dryRun) : []),
+  ];
   // The approvers of a plan that has started have accepted its warnings, so only its question stands out.
   const isAccepted = kind === 'confirmation' && !confirmation?.needsQuorum;
   return entries.map((entry) => (isAccepted && entry.level === 'warning' ? { ...entry, ...info } : entry));
@@ -32,27 +38,35 @@ function describeSafety({ plan, kind }: PlanContext): Entry[] {
   ];
 }
 
-function listNotices({ plan, policy, dryRun }: PlanContext): Entry[] {
-  const { reverses, remainingCause, opinion } = plan;
-  const irreversible = plan.steps.filter(isIrreversible);
-  const titles = irreversible.map(({ title }) => title).join('; ');
-  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
-  const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
-  // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
-  const mitigation = remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause);
+function listObjections({ plan: { opinion, reverses }, policy, dryRun }: PlanContext): Entry[] {
   return [
     ...toEntries('The LLM objects', opinion?.verdict === 'opposed' && opinion.reason, warning),
     ...toEntries('Not restored', reverses?.omitted?.map(toSentence).join(' '), warning),
     ...toEntries('Before you approve', policy?.warning, warning),
     ...toEntries('The dry run warns', dryRun?.warnings.join('; '), warning),
+  ];
+}
+
+function listRollbackLimits({ plan, dryRun }: PlanContext): Entry[] {
+  const irreversible = plan.steps.filter(isIrreversible);
+  const titles = irreversible.map(({ title }) => title).join('; ');
+  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
+  return [
     ...toEntries('Cannot be rolled back', titles, irreversible.every(isPodRemoval) ? info : warning),
     ...toEntries('No verified rollback', isRollbackInDoubt && dryRun.rollback.message, warning),
+  ];
+}
+
+/** Lists why the problem may remain after a plan has run. */
+function listFixLimits(plan: Plan): Entry[] {
+  const { remainingCause, opinion } = plan;
+  const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
+  const advice = isUnverified && 'The runbook has no checks, so check the result yourself.';
+  // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
+  const mitigation = remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause);
+  return [
     ...toEntries('Undoes a fix', plan.verification.type === 'none' && plan.solution, info),
-    ...toEntries(
-      'No verification',
-      isUnverified && 'The runbook has no checks, so check the result yourself.',
-      warning,
-    ),
+    ...toEntries('No verification', advice, warning),
     ...toEntries('Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason, info),
     ...toEntries('Only a mitigation', mitigation, info),
   ];

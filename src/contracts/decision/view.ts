@@ -178,25 +178,39 @@ function describeReversal({ plan: { reverses }, kind }: PlanContext): Entry[] {
 }
 
 function describeRequest(context: PlanContext, readers: Readers): Entry[] {
-  const { plan, kind, policy, singleApprover, approvals = [], requiredApprovals = 1 } = context;
-  const confirmation = kind === 'confirmation' ? context.confirmation : undefined;
-  const question = (readers === 'channel' && confirmation?.chatMessage) || confirmation?.message;
-  const votes = `${approvals.length} of ${requiredApprovals} approvals${context.skipsStep ? ' to skip the step' : ''}`;
-  // The reason can quote the refused value. A plan that asks for values shows it where they are entered.
-  const refusal = readers === 'users' && kind === 'plan_approval' && !plan.inputs && context.inputError;
-  const isClosed = !['pending', 'info_needed'].includes(context.status ?? 'pending');
-  const rule = toEntries('Policy', !confirmation && policy?.reason, { isBackground: true });
-  if (isClosed) return [...toEntries('Question', question), ...rule];
+  const isOpen = ['pending', 'info_needed'].includes(context.status ?? 'pending');
+  const reason = describeWhyAsked(context, readers, isOpen);
+  if (!isOpen) return reason;
   return [
-    ...toEntries('This plan has started and needs a decision', question, { level: 'warning' }),
-    ...toEntries('Without an answer', confirmation?.expired.label, { level: 'info' }),
-    ...toEntries('An edit was refused, so this is the previous plan', refusal, { level: 'warning' }),
-    ...rule,
-    ...toEntries('Approval', [
-      requiredApprovals > 1 && votes,
-      singleApprover && `Single-approver mode: ${singleApprover} approves alone`,
-    ]),
+    ...describeRefusedEdit(context, readers),
+    ...reason,
+    ...describeQuorum(context),
     ...toEntries('Timing', describeTiming(context).join(' '), { isBackground: true }),
     ...toEntries('Approval is blocked', context.blocker, { level: 'error' }),
   ];
+}
+
+/** Returns the question of a plan that has started, or else the reason that the policy gives. */
+function describeWhyAsked({ kind, confirmation, policy }: PlanContext, readers: Readers, isOpen: boolean): Entry[] {
+  if (kind !== 'confirmation' || !confirmation) return toEntries('Policy', policy?.reason, { isBackground: true });
+  const question = (readers === 'channel' && confirmation.chatMessage) || confirmation.message;
+  if (!isOpen) return toEntries('Question', question);
+  return [
+    ...toEntries('This plan has started and needs a decision', question, { level: 'warning' }),
+    ...toEntries('Without an answer', confirmation.expired.label, { level: 'info' }),
+  ];
+}
+
+/** The reason can quote the refused value. A plan that asks for values shows it where they are entered. */
+function describeRefusedEdit({ plan, kind, inputError }: PlanContext, readers: Readers): Entry[] {
+  if (readers !== 'users' || kind !== 'plan_approval' || plan.inputs) return [];
+  return toEntries('An edit was refused, so this is the previous plan', inputError, { level: 'warning' });
+}
+
+function describeQuorum({ approvals = [], requiredApprovals = 1, skipsStep, singleApprover }: PlanContext): Entry[] {
+  const purpose = skipsStep ? ' to skip the step' : '';
+  return toEntries('Approval', [
+    requiredApprovals > 1 && `${approvals.length} of ${requiredApprovals} approvals${purpose}`,
+    singleApprover && `Single-approver mode: ${singleApprover} approves alone`,
+  ]);
 }
