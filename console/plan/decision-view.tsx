@@ -46,7 +46,7 @@ export function DecisionView({ context, title, isWide, diffLabel = 'Proposed cha
 }
 
 /** Only a warning or a teammate's remark gets a colored box. */
-function EntryView({ entry: { label, lines, level, at, isBackground } }: { entry: Entry }): ReactNode {
+function EntryView({ entry: { label, lines, level, remark, isBackground } }: { entry: Entry }): ReactNode {
   // A warning or a fact can quote a value, whose backticks the approver must see.
   const Text = level === 'info' || isBackground ? Message : InlineText;
   const body = [...lines.entries()].map(([position, text]) => (
@@ -62,13 +62,13 @@ function EntryView({ entry: { label, lines, level, at, isBackground } }: { entry
         </Alert>
       </div>
     );
-  if (at !== undefined)
+  if (remark !== undefined)
     return (
       <blockquote className="mg-remark">
         <strong>
           <InlineText text={label} />
         </strong>{' '}
-        <Time at={at} />
+        <Time at={remark.at} />
         {body}
       </blockquote>
     );

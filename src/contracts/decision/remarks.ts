@@ -18,7 +18,7 @@ export function listRemarks(context: PlanContext, readers: Readers, getName = (i
   const maxLength = readers === 'users' ? maxRemarkLength : maxCommentLength;
   const toRemark = ({ by, at }: { by: string; at: string }, verb: string, ...texts: (string | undefined)[]) => ({
     label: `${getName(by)} ${verb}`,
-    at,
+    remark: { at },
     lines: texts.flatMap((text) => (text ? truncateText(sanitizeLine(text), maxLength) : [])),
   });
   const verbs = {
@@ -35,7 +35,7 @@ export function listRemarks(context: PlanContext, readers: Readers, getName = (i
     ...(response ? [toRemark(response, 'answered', response.message)] : []),
   ];
   return [
-    ...remarks.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    ...remarks.sort((a, b) => Date.parse(a.remark.at) - Date.parse(b.remark.at)),
     ...toEntries('Shortened', comments && describeShortening(comments)),
   ];
 }
@@ -46,7 +46,7 @@ const describeCommenting = (incident: string | undefined): string =>
 
 /** Says where to read the comments that are left out or cut. A merge or a split does not copy the timeline. */
 function describeShortening({ count, latest }: Comments): string | undefined {
-  const isComplete = count === latest.length && !latest.some(({ text }) => text.endsWith('…'));
+  const isComplete = count === latest.length && !latest.some(({ isTruncated }) => isTruncated);
   if (isComplete) return undefined;
   return latest.some(({ incident }) => incident !== undefined)
     ? 'Read the comments in full in the timelines of this incident and of those named above.'

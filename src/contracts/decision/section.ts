@@ -18,8 +18,8 @@ export interface Entry {
   lines: string[];
   /** Set on a notice, and absent on a plain fact. */
   level?: 'error' | 'warning' | 'info';
-  /** The time of a teammate's remark. Other entries have none. */
-  at?: Instant;
+  /** Set on what a teammate said. */
+  remark?: { at: Instant };
   /** Set if a decision does not depend on reading all of it, so that a short message may cut it. */
   isBackground?: true;
 }
@@ -58,7 +58,8 @@ export function toEntries(
 }
 
 /** Formats the label of an entry with its time. */
-export const formatLabel = ({ label, at }: Entry): string => (at ? `${label} (${formatUtcMinute(at)})` : label);
+export const formatLabel = ({ label, remark }: Entry): string =>
+  remark ? `${label} (${formatUtcMinute(remark.at)})` : label;
 
 /** Formats an entry as plain text, with its label on each line. The caller sanitizes the lines. */
 export const formatEntry = (entry: Entry): string[] =>

@@ -9,6 +9,8 @@ const Comment = z.strictObject({
   by: z.string(),
   at: Instant,
   text: z.string(),
+  /** Set if the text was cut. */
+  isTruncated: z.boolean().optional(),
   /** The incident on which the comment was made, if a merge or a split has copied it from there. */
   incident: z.string().optional(),
 });

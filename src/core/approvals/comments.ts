@@ -1,10 +1,15 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeText } from '../../contracts/common/text.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+
+/** Removes control characters and secrets from what an approver wrote, before it is stored. */
+export const cleanRemark = (text: string): string => redactText(sanitizeText(text));
 
 /** Counts the comments on the incident of a request. */
 export async function countComments(store: Store, { tenant, incident }: ApprovalRequest): Promise<number> {

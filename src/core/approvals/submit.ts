@@ -11,13 +11,11 @@ import type { EditRequest } from '../../contracts/api/reviews.ts';
 import { listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
-import { sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
-import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -27,7 +25,7 @@ import { loadItem, requireItem } from '../platform/store/read.ts';
 import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { requireApprover } from './approvers.ts';
-import { assertCommentsSeen } from './comments.ts';
+import { assertCommentsSeen, cleanRemark } from './comments.ts';
 import { applyDecision, assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
@@ -56,7 +54,9 @@ export async function submitDecision(
   { store, clock, secrets, settings }: DecisionPorts,
   options: { user: Principal; name: string; request: DecisionRequest; key: string | undefined },
 ): Promise<DecisionResponse> {
-  const { user, name, request, key } = options;
+  const { user, name, key } = options;
+  const { reason } = options.request;
+  const request = { ...options.request, ...(reason && { reason: cleanRemark(reason) }) };
   const { tenant } = user;
   const { incident } = (await getApprovalRequest(store, tenant, name)).value;
   const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
@@ -280,7 +280,7 @@ export async function submitBatchDecision(
         detail: {
           count: decided.length,
           approvalRequests: decided.map(({ approvalRequest }) => approvalRequest),
-          reason: reason ?? '',
+          reason: cleanRemark(reason ?? ''),
         },
       },
     ],
@@ -360,7 +360,7 @@ async function replaceWithEdit(store: Store, review: Review, request: EditReques
       issues.map(({ field, message }) => (field ? `${field}: ${message}` : message)).join('; '),
       `The request is still pending. The plan's parameters are: ${Object.keys(before).join(', ') || 'none'}.`,
     );
-  const notes = redactText(sanitizeText(request.notes ?? ''));
+  const notes = cleanRemark(request.notes ?? '');
   const replacedBy = { proposal: proposal.id, before, after, by, at: now, ...(notes && { notes }) };
   return {
     next: { ...approvalRequest, status: 'superseded', replacedBy },

@@ -61,7 +61,13 @@ export async function buildCommand(
 }
 
 function addComment(stored: Stored<Incident>, message: string, origin: Origin): Transition {
-  const comment = { by: origin.actor.id, at: origin.at, text: truncateText(sanitizeLine(message), maxCommentLength) };
+  const line = sanitizeLine(message);
+  const comment = {
+    by: origin.actor.id,
+    at: origin.at,
+    text: truncateText(line, maxCommentLength),
+    ...(line.length > maxCommentLength && { isTruncated: true }),
+  };
   const comments = addComments(stored.value.comments, { count: 1, latest: [comment] });
   return {
     writes: [updateItem(schemas.incident, stored, { ...stored.value, comments })],

@@ -81,8 +81,8 @@ function renderEntry(untrusted: Entry): EmailBlock {
   return { text, html: `<div style="${style}"><b>${label}</b>${body}</div>` };
 }
 
-function getEntryColor({ level, at }: Entry): Color | undefined {
-  if (at !== undefined) return colors.remark;
+function getEntryColor({ level, remark }: Entry): Color | undefined {
+  if (remark !== undefined) return colors.remark;
   return level === 'error' || level === 'warning' ? colors[level] : undefined;
 }
 

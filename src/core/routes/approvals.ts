@@ -1,6 +1,7 @@
 import type { AnswerResponse } from '../../contracts/api/approvals.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { requireApprover } from '../approvals/approvers.ts';
+import { cleanRemark } from '../approvals/comments.ts';
 import { applyAnswer } from '../approvals/decisions.ts';
 import { readApprovalQueue } from '../approvals/queue.ts';
 import { loadRoster } from '../approvals/quorum.ts';
@@ -18,7 +19,7 @@ import { defineHandlers, ok } from './handler.ts';
 export const feedbackHandlers = defineHandlers('feedback', {
   'answer-question': async ({ store, clock }, { user, params, body, headers }) => {
     const { tenant } = user;
-    const { message } = body;
+    const message = cleanRemark(body.message);
     const name = params.approvalRequest;
     const { incident } = (await getApprovalRequest(store, tenant, name)).value;
     const key = headers['idempotency-key'];

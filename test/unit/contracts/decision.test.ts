@@ -119,3 +119,16 @@ test('merging a split incident back counts only its new comments', () => {
     latest: [...original.latest, { ...objection, incident: 'B' }],
   });
 });
+
+test.each([true, false])(
+  'a comment that ends with an ellipsis is called shortened only if it was cut: %s',
+  (isTruncated) => {
+    const comments = { count: 1, latest: [{ by: 'bob', at, text: 'Wait…', isTruncated }] };
+    expect(listRemarks({ plan, comments }, 'users').some(({ label }) => label === 'Shortened')).toBe(isTruncated);
+  },
+);
+
+test('a remark has the name of its author and its time', () => {
+  const { sections } = describeDecision(context, 'channel', (id) => id.toUpperCase());
+  expect(sections.find(({ id }) => id === 'team')?.entries[0]).toMatchObject({ label: 'ADA approved', remark: { at } });
+});

@@ -8,7 +8,6 @@ import { describeSubmitter } from '../../../contracts/remediation/submission.ts'
 import { formatApprovalName } from '../../approvals/requests.ts';
 import { noSecrets, submitDecision } from '../../approvals/submit.ts';
 import { coversPlan } from '../../platform/access/tenancy/plans.ts';
-import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
@@ -46,7 +45,7 @@ export async function askQuestion(
   if (request === undefined && plan === undefined) return askModel(ports, user, ref, question);
   if (request === undefined)
     throw new MendgateError('Unprocessable', `${plan} has no submitter whom you can ask`, 'Ask without naming a plan.');
-  const decision = { verdict: 'need_more_info', planHash: request.planHash, reason: redactText(text) } as const;
+  const decision = { verdict: 'need_more_info', planHash: request.planHash, reason: text } as const;
   await submitDecision(
     { ...ports, secrets: noSecrets },
     { user, name: formatApprovalName(request), request: decision, key: ref.question },

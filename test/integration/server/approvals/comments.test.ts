@@ -15,6 +15,7 @@ test.each([{ verdict: 'approved', seenComments: 2 }, { verdict: 'rejected' }])(
       });
     const details = await loadApprovalDetails(server.ports, request);
     expect(details.comments?.latest[1]?.text).toHaveLength(500);
+    expect(details.comments?.latest.map(({ isTruncated }) => isTruncated)).toEqual([undefined, true]);
     expect(JSON.stringify(details)).not.toContain('hunter-of-old');
     expect(isDecidableInBulk(details)).toBe(false);
 
@@ -28,3 +29,23 @@ test.each([{ verdict: 'approved', seenComments: 2 }, { verdict: 'rejected' }])(
     expect((await decide(accepted)).body).toMatchObject({ status: accepted.verdict });
   },
 );
+
+test('a secret in a question, an answer or a vote reaches neither the request nor the audit log', async () => {
+  const server = await startTestServer();
+  const { id, incident, code, planHash } = await server.openApprovalRequest();
+  const reason = 'It has DB_PASSWORD=hunter-of-old';
+  const approvalRequests = [{ approvalRequest: id, planHash }];
+  const posts = {
+    [`approvals/${code}/decision`]: { verdict: 'need_more_info', planHash, reason },
+    [`approvals/${code}/answer`]: { message: reason },
+    [`incidents/${incident}/decisions`]: { verdict: 'rejected', approvalRequests, reason },
+  };
+  for (const [path, body] of Object.entries(posts))
+    expect((await server.send('POST', `/api/v1/${path}`, { as: 'ada', body })).status).toBe(200);
+
+  for (const path of [`approvals/${incident}.${id}`, `incidents/${incident}/log`]) {
+    const text = (await server.send('GET', `/api/v1/${path}`, { as: 'owner' })).bytes.toString();
+    expect(text).toContain('It has DB_PASSWORD=');
+    expect(text).not.toContain('hunter-of-old');
+  }
+});
