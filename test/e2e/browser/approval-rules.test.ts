@@ -59,7 +59,7 @@ test.for([
     // The demo's alert is critical.
     await see('matches the rule "critical-incident", which always asks');
     // Axe takes a label that has scrolled out of a dialog for a hidden one.
-    await dialog.getByLabel('Name', { exact: true }).scrollIntoViewIfNeeded();
+    await dialog.getByRole('radio').last().scrollIntoViewIfNeeded();
     await inspect('approval-rule-form', false);
     await submitDialog(page, 'Add rule');
     await see('Risk is low or medium and Namespace is shop');
