@@ -3,6 +3,7 @@ import type { Indicator, Measurement } from '../../../contracts/remediation/veri
 import {
   getMeanValue,
   isBad,
+  isConclusive,
   listRuns,
   selectBefore,
   selectLastRun,
@@ -136,7 +137,7 @@ function isShareFalling(period: Timeline): boolean {
 function describeFault(indicator: Indicator): RequestFault {
   const { measurements, stepSeconds = 0 } = indicator;
   const before = selectBefore(measurements);
-  const fault = before.slice(before.findIndex(isBad));
+  const fault = before.slice(before.findIndex(isBad), before.findLastIndex(isConclusive) + 1);
   const mean = getMeanValue(fault) ?? 0;
   const lastPause = sumSeconds(selectLastRun(fault, 'good'));
   const measuredPause = getMeasuredPause(indicator);

@@ -1,4 +1,5 @@
 // Measures the requests to AWS resources by the roles of their CloudWatch metrics.
+import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
 import type { SignalRole } from '../../../../../contracts/aws/resource-types/resource-type.ts';
@@ -120,6 +121,7 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   // The minute in which the plan started is neither before nor after it.
   const during = counts.filter(({ from, to }) => from < 0 && to > 0);
   const lastPause = getLastPause(timeline, measureRequests(timeline, during, state));
+  timeline.push(...selectLostRead(previous?.measurements ?? [], timeline));
   const after = counts.filter(({ from }) => from >= 0);
   timeline.push(...measureRequests(timeline, after, state));
   const message = `${label} has had no ${role} since the change`;
@@ -141,6 +143,15 @@ function getLastPause(before: readonly Measurement[], during: readonly Measureme
     Math.round(sumFailures(timeline.filter(isBad))) >= minFailures;
   const pause = selectLastRun(before, 'good');
   return hasFailed(before) && pause.length > 0 && hasFailed(during) ? sumSeconds(pause) + periodSeconds : 0;
+}
+
+/**
+ * Selects a read that failed just before the fix, unless its time has been measured since. CloudWatch adds the rest of
+ * the minute to those last seconds, so they stay unknown, and may have been worse than what a rollback would replace.
+ */
+function selectLostRead(recorded: readonly Measurement[], before: readonly Measurement[]): Measurement[] {
+  const measuredUntil = before.at(-1)?.to ?? 0;
+  return selectLastRun(selectBefore(recorded), 'unknown').filter(({ from }) => from >= measuredUntil);
 }
 
 interface Fault {
@@ -184,14 +195,26 @@ function measureSilence(
   return isOverdue || timeline.length === 0 ? [{ ...unread, is: 'good', total: 0 }] : [];
 }
 
+/**
+ * Returns the share of failures in a typical minute. The mean is too high after an earlier outage, and the median is
+ * too high if a minute has so few requests that one failure exceeds the true share.
+ */
+function getTypicalShare(minutes: readonly RequestCount[]): number | undefined {
+  const median = getMedianShare(minutes);
+  const mean = sum(minutes.map(({ failed }) => failed)) / sum(minutes.map(({ total }) => total));
+  return median === undefined ? undefined : Math.min(median, mean);
+}
+
+const getMedianShare = (minutes: readonly RequestCount[]): number | undefined =>
+  getMedian(minutes.map(({ failed, total }) => failed / total));
+
 function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State, 'timeoutSeconds'> {
-  const getShare = (minutes: readonly RequestCount[]) => getMedian(minutes.map(({ failed, total }) => failed / total));
   const earlier = counts.filter(({ to }) => to <= brokenAt);
-  const usual = getShare(earlier);
+  const usual = getTypicalShare(earlier);
   const usualRate = usual === undefined ? 0 : Math.min(...earlier.map(({ total }) => total)) / periodSeconds;
   const usualShare = usual === undefined || usual > maxUsualShare ? 0 : usual;
   const normal = tolerance.factor * usualShare;
-  const excess = (getShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
+  const excess = (getMedianShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
   // A failure can be within the tolerance, as throttled writes are in a table that mostly serves reads.
   const margin = excess > 0 ? Math.min(tolerance.share, excess / 2) : tolerance.share;
   return { usualShare, usualRate, toleratedShare: normal + margin, wasActive: usual !== undefined };
