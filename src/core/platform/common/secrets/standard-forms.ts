@@ -9,8 +9,11 @@ const arnStart = /\barn:aws[a-z-]{0,10}:[a-z\d-]{1,40}:[a-z\d-]{0,30}:(?:\d{12}|
 const arnType = /(?:(?:alarm|cluster|db|execution|function|layer|log-group|secret|snapshot|stateMachine):)?/;
 /** A name ends at a colon. What follows is judged like any other text, because it can be the password of `NAME:PASSWORD`. */
 const arnName = /[\w./*-]{1,1000}(?![\w./*!@#$%^+-])/;
+/** The name of a secret can have more symbols, as in `rds!db-…`. Secrets Manager appends six random characters to it. */
+const secretName = /secret:[\w/+=.@!-]{1,512}-[A-Za-z\d]{6}(?![\w/*!@#$%^+=-])/;
 
 const publicForms = [
+  new RegExp(arnStart.source + secretName.source),
   new RegExp(arnStart.source + arnType.source + arnName.source),
   // The IDs of a Cognito user pool and of a multi-Region KMS key.
   /(?<![\w+-])(?:[a-z]{2}(?:-[a-z]{3,9}){1,2}-\d_[A-Za-z\d]{9}|mrk-[\da-f]{32})(?![\w!@#$%^*+-])/,
