@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { SettingName } from '../../../src/contracts/config/settings.ts';
+import { readAwsAccess } from '../../../src/runtime/local/aws.ts';
 import { createTempDir, expectCliError, mendgate, repoPath } from '../../support/process/run-cli.ts';
 
 async function check(yaml: string, documents: Record<string, string> = {}, ...args: string[]) {
@@ -78,4 +79,17 @@ test('reports loaded and default documents, and names an invalid or misspelled o
 test('the example file is valid with every key enabled', async () => {
   const yaml = readFileSync(repoPath('deploy/mendgate.yaml'), 'utf8').replaceAll(/^# (?=\w+:)/gm, '');
   expect(await check(yaml)).toMatchObject({ code: 0, stderr: '' });
+});
+
+test.each([
+  [true, [], []],
+  [false, ['--no-aws-execution-errors'], ['--no-execution-errors']],
+])('the server and its policy may read the errors of executions: %s', async (isAllowed, startFlags, policyFlags) => {
+  const { stdout } = await check('awsRegion: [eu-west-1]', {}, '--format=json', ...startFlags);
+  const entries: { key: string; value: unknown }[] = JSON.parse(stdout).options;
+  const options = Object.fromEntries(entries.map(({ key, value }) => [key, value ?? undefined]));
+  expect(readAwsAccess(options)?.executionErrors).toBe(isAllowed);
+  const policy = await mendgate('integrations', 'aws', 'policy', ...policyFlags);
+  expect(policy.stdout).toContain('states:DescribeStateMachine');
+  expect(policy.stdout.includes('states:GetExecutionHistory')).toBe(isAllowed);
 });
