@@ -36,10 +36,24 @@ export async function buildChangeReportWrites(
 ): Promise<Write[]> {
   const key = keys.incidentChanges(incident.tenant, incident.id);
   const stored = await loadItem(store, schemas.incidentChanges, key);
-  if (record.probes !== undefined || record.notExamined !== undefined || incident.isOutsideCluster)
+  if (record.probes !== undefined || record.notExamined !== undefined || hasNoScope(incident))
     return stored ? [deleteItem(stored)] : [];
   const projects = incident.project === undefined ? [] : await listProjects(store, incident.tenant);
   return [upsertItem(schemas.incidentChanges, key, stored, reportChanges(incident, record, projects))];
+}
+
+/** Nothing links the changes of a cluster to an alert that names nothing in it. A user's report can be about all of it. */
+function hasNoScope({
+  isOutsideCluster,
+  source,
+  resource,
+  located,
+  namespace,
+  workload,
+  diagnosis,
+}: Incident): boolean {
+  const subject = diagnosis?.findings[0]?.object ?? located?.resource ?? resource ?? workload ?? namespace;
+  return isOutsideCluster === true || (subject === undefined && source !== 'manual');
 }
 
 function reportChanges(incident: Incident, record: ClusterStateRecord, projects: readonly Project[]): ChangeReport {

@@ -159,3 +159,12 @@ test.each([
     },
   });
 });
+
+test('an alert without a resource shows its labels, and no changes', async () => {
+  const server = await startTestServer();
+  await server.deliver(buildAlert({ circuit: 'fra-2' }));
+  const { id } = await server.until('the incident to end', () => findEndedIncident(server));
+  const { body } = await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' });
+  expect(body).not.toHaveProperty('changes');
+  expect(body.overview).toMatchObject({ what: expect.stringContaining('circuit=fra-2'), changes: [], seen: [] });
+});
