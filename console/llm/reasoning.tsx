@@ -116,7 +116,7 @@ export const ManualSteps = ({ finding: { resolution, ruledOut = [] } }: { findin
         </div>
       ))}
       <StepList title="Rollback" steps={resolution.rollbackSteps} />
-      <StepList title="Ruled out" steps={ruledOut} />
+      <StepList title="Considered unlikely (not checked)" steps={ruledOut} />
     </SpaceBetween>
   );
 

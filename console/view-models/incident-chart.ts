@@ -39,7 +39,7 @@ export function toQueryChart({ title, result }: AlertQuery): MetricChart | undef
     samples.length === 1 && samples[0] ? [[samples[0][0] - sampleSeconds, samples[0][1]], ...samples] : samples;
   return {
     title: result.alarm ?? title,
-    unit: '',
+    unit: result.unit ?? '',
     series: result.series.map(({ labels, values }) => ({
       name: Object.values(labels).join(', ') || 'Value',
       samples: widen(values),

@@ -101,6 +101,7 @@ export async function readAlarm(config: ClientConfig, name: string, range: TimeR
   const value = queries[index]?.Expression ?? queries[index]?.MetricStat?.Metric?.MetricName;
   const periodSeconds =
     queries[index]?.Period ?? Math.max(0, ...queries.map(({ MetricStat }) => MetricStat?.Period ?? 0));
+  const unit = formatUnit({ Unit: alarm.Unit, ...queries[index]?.MetricStat });
   const operator = operators[alarm.ComparisonOperator ?? ''];
   return {
     name,
@@ -108,6 +109,7 @@ export async function readAlarm(config: ClientConfig, name: string, range: TimeR
     condition: `${value} ${alarm.ComparisonOperator} ${alarm.Threshold ?? 'of the anomaly band'}`,
     metricNames: queries.flatMap((query) => query.MetricStat?.Metric?.MetricName ?? []),
     history: await readHistory(config, queries, index, range),
+    ...(unit && { unit }),
     metric: {
       query: queries.map((query) => `${queries.length > 1 ? `${query.Id} = ` : ''}${formatQuery(query)}`).join('\n'),
       ...(operator && alarm.Threshold !== undefined && { threshold: { operator, value: alarm.Threshold } }),
@@ -120,6 +122,20 @@ export async function readAlarm(config: ClientConfig, name: string, range: TimeR
         MetricStat?.Metric ? { ...toMetric(MetricStat.Metric), statistic: MetricStat.Stat } : [],
       ),
   };
+}
+
+const unitSymbols: Partial<Record<string, string>> = {
+  Seconds: 's',
+  Milliseconds: 'ms',
+  Microseconds: 'µs',
+  Percent: '%',
+};
+/** These statistics count or rank samples, so they do not have the unit of their metric. */
+const countingStatistic = /^(?:SampleCount|TC|PR)/i;
+
+function formatUnit({ Unit, Stat = '' }: { Unit?: string | undefined; Stat?: string | undefined }): string | undefined {
+  if (Unit === undefined || Unit === 'None' || Unit === 'Count' || countingStatistic.test(Stat)) return undefined;
+  return unitSymbols[Unit] ?? Unit.replace('/Second', '/s').toLowerCase();
 }
 
 const toMetric = ({ Namespace = '', MetricName = '', Dimensions = [] }: Metric): AwsMetric => ({

@@ -76,7 +76,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
     );
   lines.push(
     ...formatSection('Rules', describeMergedRules(finding).map(sanitizeLine), options),
-    ...formatSection('Not this', (finding.ruledOut ?? []).map(sanitizeLine), options),
+    ...formatSection('Unlikely', (finding.ruledOut ?? []).map(sanitizeLine), options),
     ...formatActions(finding, options),
     ...formatResolution(finding, options),
     ...formatExplanation(finding, options),

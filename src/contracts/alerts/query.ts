@@ -59,6 +59,8 @@ export const AlertQueryResult = z.strictObject({
   /** The name of the CloudWatch alarm that was read. It differs from the alert's for the child of a composite alarm. */
   alarm: z.string().optional(),
   series: z.array(AlertSeries),
+  /** The unit of the values, if the source states it. */
+  unit: z.string().optional(),
   /** How many series of the alert are left out, because they violate the threshold less often. */
   omitted: z.number().optional(),
   /** The period in which the rule was violated when the alert started. Undefined if the result shows none. */
@@ -91,6 +93,9 @@ export type AlertQuery = z.infer<typeof AlertQuery>;
 
 /** Formats a value with three significant digits. */
 export const formatValue = (value: number): string => `${Number(value.toPrecision(3))}`;
+
+/** Adds the unit, if one is known, to a text that ends with a number. */
+export const appendUnit = (text: string, unit: string | undefined): string => (unit ? `${text} ${unit}` : text);
 
 /** Formats a threshold, such as `> 0.5`. */
 export const formatThreshold = ({ operator, value }: Threshold): string =>

@@ -133,6 +133,8 @@ export const AwsAlarm = z.object({
   condition: z.string(),
   metricNames: z.array(z.string()),
   history: Datapoints,
+  /** The unit of `history`, if the alarm states it. An expression has none. */
+  unit: z.string().optional(),
   /** What a metric alarm evaluates. `query` is for display. */
   metric: Measure.extend({ periodSeconds: z.number(), evaluationPeriods: z.number() }).optional(),
   /** Each metric that is in the alarm's own account. */

@@ -66,6 +66,8 @@ const EventObservation = z.strictObject({
   outcome: z.string().optional(),
   /** Set if the platform stopped or refused something when the failure began, or since then. */
   isDisruption: z.literal(true).optional(),
+  /** Set if an autoscaler changed the number of replicas when the failure began. */
+  isScaling: z.literal(true).optional(),
   /** Set if the platform reports it as part of its normal work. */
   isRoutine: z.literal(true).optional(),
 });

@@ -24,6 +24,7 @@ const isLog =
 const isError = isLog('error', 'unusual');
 const isOngoing: Test = (item) => item.type === 'log' && item.isOngoing;
 const isNewWarning: Test = (item) => item.type === 'log' && item.age === 'new' && item.severity === 'warning';
+const isScaling: Test = (item) => item.type === 'event' && item.isScaling === true;
 const isOtherMetric: Test = (item) => item.type === 'signal' && !item.isAlerting;
 const hasStopped: Test = (item) => item.type === 'signal' && item.ended?.hasData === false;
 const hasRisen: Test = (item) => item.type === 'signal' && item.after.value > (item.before?.value ?? Infinity);
@@ -41,6 +42,7 @@ const ranks: readonly [Relevance, Test][] = [
   ['lead', (item) => isNewWarning(item) && isOngoing(item)],
   ['lead', (item) => standsOut(item) && isOtherMetric(item)],
   ['sign', isError],
+  ['reason', isScaling],
   ['sign', (item) => item.type === 'check' || (item.type === 'event' && !item.isRoutine)],
   ['lead', (item) => isWorse(item) && isOtherMetric(item)],
   ['sign', isLog('failed-request')],
@@ -123,6 +125,7 @@ export function selectObservations(observations: readonly Observation[], alerted
   );
   const bestOfType = [
     kept.find(isError),
+    kept.find(isScaling),
     kept.find(({ type }) => type === 'signal'),
     kept.find(({ type }) => type === 'change'),
   ].filter((item) => item !== undefined);

@@ -5,9 +5,11 @@ import type { Observation } from '../../contracts/diagnosis/observation.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTarget } from '../evidence/finding.ts';
 import { listRelatedWorkloads } from './collect/related-workloads.ts';
+import { observeScaling } from './graph/cluster-observations.ts';
 import { listReachable } from './graph/component.ts';
 import type { Graph } from './graph/graph.ts';
 import { dateAlerts } from './graph/onset.ts';
+import { isWorkload } from './graph/workload.ts';
 import { findOnset } from './locate.ts';
 import { selectObservations } from './observations.ts';
 import { describeAlarms } from './sources/aws.ts';
@@ -42,7 +44,10 @@ export function listObservations(
   const onset = findOnset(graph, items, alarmed?.onset ?? dateAlerts(firing, record.at));
   const starts = items.map((item) => graph.get(item, onset));
   const components = alerting ? listReachable(starts, 'calls', 'feeds', 'needs') : listReachable(starts, 'needs');
-  const observations = components.flatMap((component) => component.observations);
+  const observations = components.flatMap((component) => [
+    ...component.observations,
+    ...(isWorkload(component) ? observeScaling(cluster, component.resource, onset) : []),
+  ]);
   const resources = [...objects.map(toTarget), ...(alarmed && record.aws ? [record.aws.subject] : [])];
   return [
     ...selectObservations(observations, { resources, onset }),

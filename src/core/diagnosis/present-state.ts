@@ -1,6 +1,12 @@
 // The state of an incident's target, in the terms that an on-call engineer reports: down, degraded, or unable to roll out.
 
-import { type AlertQuery, formatThreshold, formatValue, isViolation } from '../../contracts/alerts/query.ts';
+import {
+  type AlertQuery,
+  appendUnit,
+  formatThreshold,
+  formatValue,
+  isViolation,
+} from '../../contracts/alerts/query.ts';
 import { addPeriod } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
@@ -96,7 +102,7 @@ function describeAlertValue({ title, result }: AlertQuery, at: Instant, hasRecov
   if (violating !== undefined && hasRecovered) return undefined;
   const newest = result.series.find((series) => series.values.at(-1)?.[0] === last);
   const end = findSeriesEnd(newest?.values ?? [], at);
-  const value = formatValue(violating ?? values[0] ?? 0);
+  const value = appendUnit(formatValue(violating ?? values[0] ?? 0), result.unit);
   const state = end === undefined ? `is ${value}` : `was last ${value}, at ${end.slice(11, 16)} UTC`;
-  return `The metric of ${title} ${state} (alerts at ${formatThreshold(threshold)})`;
+  return `The metric of ${title} ${state} (alerts at ${appendUnit(formatThreshold(threshold), result.unit)})`;
 }

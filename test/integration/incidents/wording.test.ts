@@ -42,7 +42,8 @@ function expectProse(diagnosis: Diagnosis) {
         status: 'escalated',
         reason: 'no plan',
         remediations: [],
-        diagnosis: { ...diagnosis, findings },
+        // An observation that precedes the finding is a quote, and not Mendgate's prose.
+        diagnosis: { ...diagnosis, findings, observations: [] },
       },
       ...{ remediations: [], proposals: [], approvalRequests: [], operations: [], decisions: [], alerts: [] },
       ...{ evidence: [], related: [], verifications: new Map(), canQuote: true },

@@ -167,7 +167,7 @@ async function readAlarms({ aws, session, at }: QueryContext, alert: Alert, star
 }
 
 function toResult({ source, rule, reading, range, alarm }: Found, startedAt: Instant): AlertQueryResult {
-  const { measure, stepSeconds, link } = reading;
+  const { measure, stepSeconds, link, unit } = reading;
   const [start, end] = [toMillis(range.from) / 1000, toMillis(range.to) / 1000];
   const alertStart = toMillis(startedAt) / 1000;
   const nearest = findViolationPeriod(listViolationTimes(reading), alertStart, maxGapSteps * stepSeconds);
@@ -192,6 +192,7 @@ function toResult({ source, rule, reading, range, alarm }: Found, startedAt: Ins
     rule: redacted,
     ...(alarm !== undefined && { alarm }),
     series: series.map((item) => shorten(item, reading.series, end)),
+    ...(unit && { unit: truncateText(unit, limits.labelLength) }),
     ...(reading.series.length > series.length && { omitted: reading.series.length - series.length }),
     ...(period && {
       violation: {

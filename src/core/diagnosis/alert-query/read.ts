@@ -10,6 +10,8 @@ export interface Reading extends EvidenceResult {
   measure: Measure;
   /** The alert's series. A sample has the time at which its period ends, which is in the future if it is incomplete. */
   series: AlertSeries[];
+  /** The unit of all series, if their source states it. */
+  unit?: string | undefined;
   /** The times at which the rule's whole condition was met. Undefined if it has only a threshold. */
   conditionTimes?: number[] | undefined;
   stepSeconds: number;
@@ -39,7 +41,8 @@ export async function runRule(
     Promise.all(measures.map(async (measure) => ({ measure, ...(await run(measure.query)) }))),
   ]);
   return results.map(({ series, truncated = met?.truncated, ...result }) => {
-    const common = { ...result, truncated, conditionTimes: met && listTimes(met.series) };
+    const unit = series.every((item) => item.unit === series[0]?.unit) ? series[0]?.unit : undefined;
+    const common = { ...result, unit, truncated, conditionTimes: met && listTimes(met.series) };
     if (aggregate === undefined) return { ...common, series, stepSeconds: request.stepSeconds };
     // Raw samples have the source's own interval, and the time at which it starts.
     const stepSeconds = Math.min(getSpacing(series) ?? request.stepSeconds, windowSeconds);
@@ -56,7 +59,7 @@ export async function runRule(
 }
 
 /** Converts a metric alarm. Undefined for other alarms, which have no history. */
-export function interpretAlarm({ name, metric, history }: AwsAlarm, { alarm }: Pick<Alert, 'alarm'>) {
+export function interpretAlarm({ name, metric, history, unit }: AwsAlarm, { alarm }: Pick<Alert, 'alarm'>) {
   if (metric === undefined) return undefined;
   const { periodSeconds, evaluationPeriods, ...measure } = metric;
   const rule: AlertRule = {
@@ -70,6 +73,7 @@ export function interpretAlarm({ name, metric, history }: AwsAlarm, { alarm }: P
   const reading: Reading = {
     measure,
     series: values.length === 0 ? [] : [{ labels: {}, values }],
+    unit,
     stepSeconds: periodSeconds,
     link: buildAlarmLink(name, alarm?.region ?? ''),
   };

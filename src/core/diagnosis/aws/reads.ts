@@ -2,8 +2,9 @@
 
 import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { normalizeLine, truncateMiddle } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
 
@@ -14,7 +15,7 @@ export interface Reading {
   at: Instant;
 }
 
-const limits = { events: 40, otherPatterns: 30, messageLength: 600 };
+const limits = { events: 40, otherPatterns: 30, messageLength: 600, traceLength: 20_000 };
 const lookbackSeconds = { metrics: 3 * 3600, logs: 900 };
 
 /** Returns the period for which one type of evidence is read. */
@@ -42,7 +43,18 @@ export async function attempt<T>(
 export const sanitize = (text: string): string =>
   normalizeLine(maskText(text.slice(0, 8 * limits.messageLength)), limits.messageLength);
 
-const stackFrame = /[\r\n][ \t\u00a0]{1,20}(?:at |File ")[^\r\n]*/g;
+const stackFrame = /[\r\n][ \t\u00a0]{1,20}at [^\r\n]*/g;
+/** Python prints a heading before its first frame, and the source code below each frame. */
+const pythonFrame =
+  /(?:[\r\n]Traceback \(most recent call last\):\r?)?[\r\n][ \t\u00a0]{1,20}File "[^\r\n]*(?:[\r\n]{1,2}[ \u00a0]{4}[^\r\n]*){0,20}/g;
+
+/** A long stack trace loses its frames and then its middle, because its reason is at its start or at its end. */
+function sanitizeMessage(message: string): string {
+  const text = message.length > maxMessageChars ? message.replace(stackFrame, '').replace(pythonFrame, '') : message;
+  // The end is kept only if the whole text can be redacted.
+  if (text === message || text.length > limits.traceLength) return sanitize(text);
+  return truncateMiddle(normalizeLine(maskText(text), limits.traceLength), limits.messageLength);
+}
 
 /**
  * Returns the newest distinct events, redacted and shortened. The others are folded into the newest and the oldest of each
@@ -60,8 +72,7 @@ export function sanitizeEvents(events: readonly AwsEvent[] = []): AwsEvent[] {
   });
   return [...sorted.slice(0, limits.events), ...folded.sort(byTime)].map(({ message, ...event }) => ({
     ...event,
-    // The frames of a long stack trace would push its innermost exception past the limit.
-    message: sanitize(message.length > limits.messageLength ? message.replace(stackFrame, '') : message),
+    message: sanitizeMessage(message),
   }));
 }
 

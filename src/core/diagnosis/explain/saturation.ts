@@ -67,7 +67,7 @@ function explainThrottling(source: AwsComponent): Explanation | undefined {
   return {
     cause: overloaded,
     object: resource,
-    title: `${resource.name} has reached the ${name} of ${formatMetricValue(resource.kind, metric, value)}`,
+    title: `${resource.name} has reached the ${name} of ${formatMetricValue(source.view, metric, value)}`,
     confidence: 'possible',
     evidence: [
       ...quoteObservations(source, (item) => item.type === 'signal' && item.name === metric),

@@ -34,7 +34,7 @@ export function describeSource(failure: RunningFailure): Explanation {
       ? `Calls from ${name} to ${called} fail`
       : isCertain
         ? `${name} is ${state}`
-        : `The only errors are in ${name}`,
+        : `The only errors that were seen are in ${name}`,
     confidence: 'weak',
     evidence: [
       ...shown,

@@ -331,7 +331,7 @@ function observeEvent(resource: Target, { entry, from, severity, count }: LogPat
 
 function observe({ view, resource, signals, patterns }: Reading, onset: Onset): Observation[] {
   const origin = toOrigin(resource, { label: formatAwsRef(view.ref) });
-  const toReading = (name: string, value: number) => ({ value, text: formatMetricValue(view.ref.kind, name, value) });
+  const toReading = (name: string, value: number) => ({ value, text: formatMetricValue(view, name, value) });
   const from = addSeconds(onset.earliest, -eventLeadSeconds);
   const shown = view.events.filter(({ at }) => at >= from);
   const events = [...foldEvents(shown, { label: origin.from }).values()];
@@ -377,9 +377,7 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
     ...events
       .sort((a, b) => Number(isRecent(b)) - Number(isRecent(a)))
       .map((event) => observeEvent(resource, event, onset)),
-    ...listEarlierProblems(view, onset).map(
-      (title): Observation => ({ type: 'check', ...origin, message: `${title}, but that does not explain this alarm` }),
-    ),
+    ...listEarlierProblems(view, onset).map((message): Observation => ({ type: 'check', ...origin, message })),
     ...listStandingChanges(view).map(
       ({ diff, message, at, by }): Observation => ({
         type: 'change',

@@ -9,6 +9,7 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../evidence/cluster/probes/checks.ts';
+import { listAutoscalers } from '../../evidence/cluster/scaling/autoscalers.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
@@ -94,6 +95,25 @@ export function observePods(cluster: ClusterState, resource: Target, view: Workl
     ...observeRemovedPods(cluster, view, onset),
     ...observeEvents(cluster, resource, warnings, onset),
   ];
+}
+
+/** A step that comes later than this after the start of a failure is a reaction to it. */
+const scalingSeconds = 60;
+
+/** Describes the last step that each autoscaler of a workload took when a failure began. */
+export function observeScaling(cluster: ClusterState, resource: Target, onset: Onset): Observation[] {
+  const isAtOnset = (at: Instant) => isSinceOnset(at, onset) && at <= addSeconds(onset.latest, scalingSeconds);
+  return listAutoscalers(cluster, resource).flatMap(({ metadata }): Observation[] => {
+    const step = listKnownEvents(cluster, { kind: 'HorizontalPodAutoscaler', metadata })
+      .filter(({ type }) => type === 'Normal')
+      // Kubernetes folds the steps to the same size into one event.
+      .flatMap((event) => [event.first, event.last].flatMap((at) => (at && isAtOnset(at) ? { ...event, at } : [])))
+      .sort((a, b) => compareStrings(a.at, b.at))
+      .at(-1);
+    if (step === undefined) return [];
+    const message = `${step.reason} by autoscaler ${metadata.name}: ${shortenMessage(step.message)}`;
+    return [{ type: 'event', ...toOrigin(resource, step.from), message, at: step.at, isScaling: true }];
+  });
 }
 
 /** The time in which a pod usually gets its volumes and passes its first probe. */

@@ -1,3 +1,4 @@
+import { appendUnit } from '../../../contracts/alerts/query.ts';
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
@@ -37,14 +38,19 @@ export function detectAwsCause(view: AwsView, onset: Onset): RuleResult | undefi
   return undefined;
 }
 
-/** Lists the titles of the rules that find a problem which was there long before the alert, unless it has since got worse. */
+/** Describes the problems that rules find but that are not taken for the cause, and what speaks against each, if anything. */
 export function listEarlierProblems(view: AwsView, onset: Onset): string[] {
   const matching = awsCauses.filter((rule) => rule.detect(view));
-  return matching.some((rule) => explainsAlert(rule, view, onset)) ? [] : matching.map(({ title }) => title);
+  if (matching.some((rule) => explainsAlert(rule, view, onset))) return [];
+  return matching.map((rule) =>
+    rule.levels && precedesFailure(rule, view, onset)
+      ? `${rule.title}, but that was already so before the failure began`
+      : `${rule.title}, and it is not known whether that causes the failure`,
+  );
 }
 
 /** A level that was reached long before a failure explains only an alert on that level. */
-function explainsAlert(rule: AwsCause, view: AwsView, { earliest }: Onset): boolean {
+function explainsAlert(rule: AwsCause, view: AwsView, onset: Onset): boolean {
   const { ref, evidence } = view;
   // The state of a queue describes its consumers, whatever the alert is about.
   if (!isAboutAws(evidence) && listLinksTo(evidence, ref).length > 0)
@@ -52,25 +58,24 @@ function explainsAlert(rule: AwsCause, view: AwsView, { earliest }: Onset): bool
   // An alert that names no metric has its title here, and may be about any.
   const alerting = evidence.alertMetrics.filter((name) => !name.includes(' ')).map(foldName);
   const isAlerting = rule.levels?.some((level) => alerting.some((name) => name.includes(foldName(level))));
-  return (
-    isAlerting !== false ||
-    alerting.length === 0 ||
-    !rule.detect(getEarlierView(view, addSeconds(earliest, -leadSeconds)))
-  );
+  return isAlerting !== false || alerting.length === 0 || !precedesFailure(rule, view, onset);
 }
 
 /** A resource can be at its limit for this long before its clients notice. */
 const leadSeconds = 600;
 
+const precedesFailure = (rule: AwsCause, view: AwsView, { earliest }: Onset): boolean =>
+  Boolean(rule.detect(getEarlierView(view, addSeconds(earliest, -leadSeconds))));
+
 /** Describes the state and history of each alarm. */
 export const describeAlarms = ({ alarms, alertedAt }: AwsEvidence): CitedLine[] =>
-  alarms.map(({ name, state, condition, history }) => {
+  alarms.map(({ name, state, condition, history, unit }) => {
     const [previous, last] = history.slice(-2).map(({ at }) => at);
     // An alarm can fire on missing data, and its last values then look healthy.
     const hasStopped =
       previous && last && alertedAt && secondsBetween(last, alertedAt) >= 2 * secondsBetween(previous, last);
     return {
       from: `alarm ${name}`,
-      message: `${state} (${condition}): ${formatHistory(history)}${hasStopped ? ', then no data' : ''}`,
+      message: `${state} (${appendUnit(condition, unit)}): ${formatHistory(history)}${hasStopped ? ', then no data' : ''}`,
     };
   });

@@ -3,7 +3,7 @@ import { findResourceType } from '../../../contracts/aws/resource-types/registry
 import { type AwsRef, type AwsState, awsKinds } from '../../../contracts/aws/resources.ts';
 import { type Instant, toMillis } from '../../../contracts/common/time.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../metrics/series-end.ts';
-import { formatMetricValue, formatNumber } from './units.ts';
+import { formatMetricValue, formatNumber, type MetricOwner } from './units.ts';
 import { type AwsView, getRecent } from './view.ts';
 
 /** Returns the query for any metric of a resource, or undefined if the resource publishes none. */
@@ -77,11 +77,11 @@ export const formatDataEnd = ({ metrics, at }: Measured, key: string): string =>
 
 /** Formats the datapoints of a resource's metric with their unit, and says if the series has stopped. */
 export function formatMetricHistory(
-  view: Measured,
+  view: Measured & MetricOwner,
   key: string,
   { points = view.metrics[key] ?? [], samples = defaultSamples } = {},
 ): string {
-  const history = formatHistory(points, samples, (value) => formatMetricValue(view.ref.kind, key, value));
+  const history = formatHistory(points, samples, (value) => formatMetricValue(view, key, value));
   return `${history}${formatDataEnd(view, key)}`;
 }
 

@@ -1,7 +1,9 @@
-// The units of CloudWatch metrics. `GetMetricData` returns none, so the resource types declare them.
+// The units of CloudWatch metrics. `GetMetricData` returns none, so they come from the resource types and from alarms.
 
+import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { MetricUnit } from '../../../contracts/aws/resource-types/resource-type.ts';
+import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
 
 /** Matches the name of a metric that is a percentage. */
 export const percentageName = /Percent|Utilization|Pressure/;
@@ -26,14 +28,27 @@ function formatSize(bytes: number): string {
   return `${formatNumber(bytes / 1024 ** power)} ${sizes[power]}`;
 }
 
-function findUnit(kind: string, key: string): MetricUnit | undefined {
+/** A resource that has metrics, and the alarms that may state their units. */
+export interface MetricOwner {
+  ref: AwsRef;
+  evidence: Pick<AwsEvidence, 'subject' | 'alarms'>;
+}
+
+/** Other resources can have a metric of the same name as that of an alarm. */
+function findAlarmUnit({ ref, evidence: { subject, alarms } }: MetricOwner, key: string): string | undefined {
+  if (formatAwsRef(ref) !== formatAwsRef(subject)) return undefined;
+  const isOfKey = (name: string) => key === name || key.startsWith(`${name} (`);
+  return alarms.find(({ unit, metricNames }) => unit !== undefined && metricNames.every(isOfKey))?.unit;
+}
+
+function findUnit(owner: MetricOwner, key: string): string | undefined {
   // The key of a percentile, a part or a version begins with the name of its metric.
   const [name = key] = key.split(' ');
-  const { signals, otherUnits = [] } = findResourceType(kind) ?? {};
+  const { signals, otherUnits = [] } = findResourceType(owner.ref.kind) ?? {};
   const signal = signals?.[name];
   if (signal?.unit !== undefined) return signal.unit;
   if (signal?.statistic === 'Sum') return '/min';
-  return [...namedUnits, ...otherUnits].find(([pattern]) => pattern.test(name))?.[1];
+  return findAlarmUnit(owner, key) ?? [...namedUnits, ...otherUnits].find(([pattern]) => pattern.test(name))?.[1];
 }
 
 /**
@@ -41,8 +56,8 @@ function findUnit(kind: string, key: string): MetricUnit | undefined {
  *
  * @param key - The key of the metric in the evidence.
  */
-export function formatMetricValue(kind: string, key: string, value: number): string {
-  const unit = findUnit(kind, key);
+export function formatMetricValue(owner: MetricOwner, key: string, value: number): string {
+  const unit = findUnit(owner, key);
   switch (unit) {
     case undefined:
     case 'count':

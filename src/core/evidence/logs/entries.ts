@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { parseJsonLogLine, unwrapJsonRecord } from './json-line.ts';
 import { detectLogLevel, findLevelName, isFatalLevel, type LogLevel } from './level.ts';
@@ -45,6 +45,8 @@ const exceptionLine =
   /^(?:Caused by: |\s{0,8}---> |\s{0,4}\[cause\]: |\[[\w-]{1,60}\] |\s{1,8}(?=[\w.]{1,200}Exception: ))?((?:[\w$]{1,80}(?:\.|::)){0,12}[A-Z]\w{1,80}(?: \[\w{1,60}\])?: .*|[\w.:$]{1,200}(?:Error|Exception)(?: \(.*)?)$/;
 /** The first line of a stack trace in Python. */
 export const pythonTraceback = 'Traceback (most recent call last):';
+/** The class that ends a traceback can have any name and no message, as `socket.timeout` and `queue.Full` do. */
+const pythonException = /^[A-Za-z_][\w.]{0,200}(?:: .*)?$/;
 /** Python prints the cause of an exception first, and after this line the exceptions that only wrap it. */
 const pythonCause = 'The above exception was the direct cause';
 /** Go and logfmt escape the line breaks of a multiline error. */
@@ -104,7 +106,8 @@ export function splitLogRecords(lines: readonly string[], collectedAt: Instant, 
     ) {
       if (current.texts.length < maxLinesPerEntry) current.texts.push(line.trim());
       isInWrapper ||= line.startsWith(pythonCause);
-      const exception = isInWrapper ? undefined : exceptionLine.exec(line)?.[1];
+      const stated = isInTraceback && pythonException.test(line) ? line : exceptionLine.exec(line)?.[1];
+      const exception = isInWrapper ? undefined : stated;
       if (exception !== undefined && (isInTraceback || !isDetail(exception))) current.exception = exception;
     } else {
       const entry = parseEntry(line, collectedAt);
@@ -148,7 +151,7 @@ export function summarizeEntry({ line, exception }: LogEntry): string {
   const first = line.length > maxMessageChars ? unwrapJsonRecord(line.trim(), maxMessageChars) : line.trim();
   if (exception === undefined || first.includes(exception)) return shorten(first);
   const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
-  return `${prefix}${exception}`.slice(0, maxMessageChars);
+  return truncateText(`${prefix}${exception}`, maxMessageChars);
 }
 
 /** A wrapped error has its innermost reason at the end, so the middle of a long line is left out. */

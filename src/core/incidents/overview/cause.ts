@@ -4,7 +4,7 @@ import { nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence, truncateMiddle, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute, type Instant } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { EvidenceLine, FailedRead } from '../../../contracts/diagnosis/evidence.ts';
+import type { CitedLine, EvidenceLine, FailedRead } from '../../../contracts/diagnosis/evidence.ts';
 import { describeGap } from '../../../contracts/diagnosis/gaps.ts';
 import { type Exhibit, formatFindingTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
@@ -29,15 +29,23 @@ const roundTimes = (text: string): string =>
 /** Shortens a quoted text for an overview. */
 export const excerpt = (text: string): string => truncateMiddle(roundTimes(text), maxQuoteLength);
 
-/** Shortens a log line for an overview, and removes its timestamp. */
+/** Removes the timestamp of a log line. A line that was summarized is not cut again, which could remove its reason. */
 export function excerptLog(line: string): string {
   const text = unwrapJsonRecord(line, maxQuoteLength).replace(logHeader, '');
-  // An excerpt keeps the end of an error, which a line that was cut off no longer has.
-  return line.length === maxMessageChars ? truncateText(roundTimes(text), maxQuoteLength) : excerpt(text);
+  return truncateMiddle(roundTimes(text), maxMessageChars);
 }
 
-/** Says why an incident happens, and selects what shows it. Returns undefined without a finding or plan. */
-export function describeCause(facts: OverviewFacts): Cause | undefined {
+/**
+ * Says why an incident happens, and selects what shows it. Returns undefined without a finding or plan.
+ *
+ * @param headline - The best observation, if the finding names no cause.
+ * @param repeated - The lines of evidence that the headline makes unnecessary.
+ */
+export function describeCause(
+  facts: OverviewFacts,
+  headline?: string,
+  repeated: readonly CitedLine[] = [],
+): Cause | undefined {
   const { diagnosis, openedAt } = facts.incident;
   const [finding, ...others] = diagnosis?.findings ?? [];
   if (finding === undefined) {
@@ -47,15 +55,14 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
     return { why: toSentence(why), evidence: [], also: [] };
   }
   const gaps = facts.canQuote ? (finding.gaps ?? []) : [];
+  const statement =
+    (facts.canQuote && joinStatements(finding)) ||
+    explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt });
+  const shown = listShownEvidence(facts).filter((line) => !repeated.includes(line));
   return {
-    why:
-      (facts.canQuote && joinStatements(finding)) ||
-      explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
+    why: headline ? `${headline} ${statement}` : statement,
     ...(finding.origin === 'llm' && { isFromLlm: true }),
-    evidence: [
-      ...listShownEvidence(facts).map((line) => toExhibit(line, finding, openedAt)),
-      ...gaps.slice(0, 1).map(toGapExhibit),
-    ],
+    evidence: [...shown.map((line) => toExhibit(line, finding, openedAt)), ...gaps.slice(0, 1).map(toGapExhibit)],
     also: others
       .filter((other) => !listsChangesOnly(other))
       .slice(0, maxOthers)
@@ -104,7 +111,8 @@ function explain({ object, cause, evidence, origin }: Finding, wording: Wording)
 
 const maxOthers = 3;
 
-const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>
+/** Whether a finding shows recent changes without blaming any. */
+export const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>
   cause.id === suspectChange.id && !evidence.some(({ role }) => role === 'suspect');
 
 const removeNumbers = (text: string): string => text.replace(/\d+/g, '');

@@ -195,10 +195,8 @@ export function describeFindings({
   // With any gap, a rule may have lacked the evidence that it needs.
   const isComplete = isCurrent && gaps.length === 0 && !notExamined && !diagnosis?.starting?.length;
   if (subject && isComplete && diagnosis?.findings.length === 0) {
-    const name = subject.name;
     const hasPods = isApplicationResource(subject) && subject.kind !== 'Service';
-    if (health === 'healthy' && hasPods) ruledOut.push(`No pod of ${name} was failing.`);
-    ruledOut.push(`None of the causes that Mendgate has rules for matched ${name}.`);
+    if (health === 'healthy' && hasPods) ruledOut.push(`No pod of ${subject.name} was failing.`);
   }
   return {
     changes: changes ? describeChanges(changes, canQuote) : [],

@@ -16,7 +16,7 @@ import { isSymptomOnly } from '../../diagnosis/hypothesis.ts';
 import { findEnd, getRelevance, screenSize } from '../../diagnosis/observations.ts';
 import { isDecisive } from '../../diagnosis/result.ts';
 import { maskVariableWords } from '../../platform/common/variable-words.ts';
-import { excerpt, excerptLog } from './cause.ts';
+import { excerpt, excerptLog, listsChangesOnly } from './cause.ts';
 import type { OverviewFacts } from './facts.ts';
 
 /** What is shown next to the observations. */
@@ -33,6 +33,8 @@ interface Screen extends Pick<OverviewFacts, 'canQuote'> {
 export interface SeenText {
   /** Sentences with the best observation and, if the failure seems to be over, its end. */
   headline?: string | undefined;
+  /** The lines of the screen's evidence that say no more than the headline. */
+  repeated?: readonly CitedLine[];
   /** One line for each further observation. */
   seen: string[];
 }
@@ -56,18 +58,37 @@ export function describeObservations(
     const top = leads.filter((item, index) => index < maxLeadsBesideCause || item === bestOfOtherType);
     return { seen: toLines([...reasons, ...top].slice(0, screenSize), screen) };
   }
-  const [best, ...others] = added;
-  if (finding || starting || !screen.hasHeadline || best === undefined || getRelevance(best) === 'context')
+  const hasHeadline = screen.hasHeadline && (finding ? namesNoCause(finding) : !starting);
+  // A finding that only lists changes does not say how anything fails, or that it still does.
+  const hasSymptom = finding !== undefined && !listsChangesOnly(finding);
+  const best = hasSymptom ? observations.find(addsToSymptom) : added[0];
+  if (!hasHeadline || best === undefined || getRelevance(best) === 'context')
     return { seen: toLines(added.slice(0, screenSize), screen) };
-  const sentences = [addPeriod(`${best.resource.name}: ${toText(best, screen)}`), describeEnd(observations)];
-  return { headline: sentences.filter(Boolean).join(' '), seen: toLines(others.slice(0, screenSize), screen) };
+  const end = hasSymptom ? undefined : describeEnd(observations);
+  return {
+    headline: [addPeriod(`${best.resource.name}: ${toText(best, screen)}`), end].filter(Boolean).join(' '),
+    repeated: screen.shown.filter(
+      ({ message }) => isStatedIn(message, best) && hasWordsOf(formatObservation(best), message),
+    ),
+    seen: toLines(added.filter((item) => item !== best).slice(0, screenSize), screen),
+  };
 }
+
+/** A failed check and the alert's own metric say only that something fails, as the finding of a symptom does. */
+const addsToSymptom = (item: Observation): boolean =>
+  item.type !== 'check' && !(item.type === 'signal' && item.isAlerting);
+
+const isSymptom = ({ cause }: Finding): boolean =>
+  getAwsCause(cause.id)?.isSymptom || isSymptomOnly(getCause(cause.id) ?? {});
+
+/** A model can state a cause under the ID of the symptom that it explains. */
+const namesNoCause = (finding: Finding): boolean =>
+  finding.origin !== 'llm' && (isSymptom(finding) || listsChangesOnly(finding));
 
 /** Whether a finding names a cause or blames a change. One that restates its alert does not, however certain it is. */
 function saysWhy(finding: Finding): boolean {
-  const { cause, evidence } = finding;
-  const isSymptom = getAwsCause(cause.id)?.isSymptom || isSymptomOnly(getCause(cause.id) ?? {});
-  return evidence.some(({ role }) => role === 'suspect') || (isDecisive(finding) && !isSymptom);
+  if (finding.evidence.some(({ role }) => role === 'suspect')) return true;
+  return isDecisive(finding) && !isSymptom(finding) && !listsChangesOnly(finding);
 }
 
 /** Says that a failure is over if the alert's metric has returned or, without that metric, if its errors have stopped. */
@@ -120,7 +141,11 @@ const listWords = (text: string): string[] => maskVariableWords(text).match(/\p{
 /** Whether a line says what an observation does, apart from times, counts and IDs. */
 function isStatedIn(line: string, item: Observation): boolean {
   if (item.type === 'signal') return line.includes(item.name) && line.includes(item.after.text);
-  const words = listWords(item.type === 'log' ? item.example : item.type === 'change' ? item.summary : item.message);
+  return hasWordsOf(line, item.type === 'log' ? item.example : item.type === 'change' ? item.summary : item.message);
+}
+
+function hasWordsOf(line: string, text: string): boolean {
+  const words = listWords(text);
   const stated = new Set(listWords(line));
   return words.length > 0 && words.filter((word) => stated.has(word)).length >= minSharedWords * words.length;
 }

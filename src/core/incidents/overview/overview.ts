@@ -10,7 +10,7 @@ import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
 import { describeCause, excerpt, listShownEvidence } from './cause.ts';
-import { hasOwnReason, type OverviewFacts } from './facts.ts';
+import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findManualRevert, findSubject } from './handover.ts';
 import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
@@ -24,7 +24,10 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { state, label, text, commands = [] } = describeProgress(facts);
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
-  const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts);
+  const hasHeadline =
+    Boolean(incident.diagnosis?.findings.length) || (isEscalated && listCurrentPlans(facts).length === 0);
+  const { headline, repeated, seen } = describeSeen(facts, hasHeadline);
+  const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts, headline, repeated);
   const manual = findManualRevert(incident.diagnosis?.findings[0]?.actions);
   // Instructions belong to the next step, and not also to what was done.
   const isNextStep =
@@ -32,7 +35,6 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
-  const { headline, seen } = describeSeen(facts, isEndingCause);
   const unknown = isOver || incident.status === 'recovered' ? 'No cause was found.' : 'The cause is not known yet.';
   const likelyCause = incident.correction?.likelyCause;
   return {

@@ -1,5 +1,11 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { type AlertQuery, type AlertSeries, describeOnset, formatThreshold } from '../../../contracts/alerts/query.ts';
+import {
+  type AlertQuery,
+  type AlertSeries,
+  appendUnit,
+  describeOnset,
+  formatThreshold,
+} from '../../../contracts/alerts/query.ts';
 import type { Change } from '../../../contracts/changes/change.ts';
 import { formatCommitRange } from '../../../contracts/changes/commits.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
@@ -185,12 +191,14 @@ function describeDiagnosis({ findings, observations = [], evidenceGaps }: Diagno
       : [`A dependency that cannot be read has a finding: ${cause.id}`],
   );
   const seen = observations.filter((item) => isVisible(item) && isResourceInScope(scope, item.resource));
+  // Users see the label of a result above a quote from it, so a hint for the model belongs in the text.
+  const ranked = seen.length > 0 ? ['What was seen, most important first:', ...seen.map(formatWithResource)] : [];
   const gaps = evidenceGaps
     .filter(isVisible)
     .flatMap((gap) => [`${gap.source}: ${gap.reason}`, ...renderEvidence(gap.observations ?? [])]);
   return [
     ...toOverview('cluster', 'rule-based diagnosis', lines, 3000),
-    ...toOverview('cluster', 'what was seen, most important first', seen.map(formatWithResource), 3000),
+    ...toOverview('cluster', 'the collected evidence', ranked, 3000),
     ...toOverview('cluster', 'evidence gaps', gaps, 1000),
   ];
 }
@@ -291,7 +299,7 @@ function describeAlertQuery({ title, result, gap }: AlertQuery, now: Instant): T
   const { source, series, violation, omitted } = result;
   const lines = [
     `${source}: ${truncateText(measure.query, 500)}`,
-    measure.threshold && `It alerts at ${formatThreshold(measure.threshold)}.`,
+    measure.threshold && `It alerts at ${appendUnit(formatThreshold(measure.threshold), result.unit)}.`,
     violation && describeOnset(violation),
     gap,
     ...series.map((item) => renderSeries(item, now)),

@@ -132,10 +132,7 @@ test('rules out no change, and nothing from before the last alert', async () => 
     await server.fire({ ...cart, alertname });
     return IncidentDetails.parse(await server.get(`incidents/${(await server.reach('escalated')).id}`)).overview;
   };
-  expect((await escalate('First')).ruledOut).toEqual([
-    expect.stringContaining('No pod'),
-    expect.stringContaining('rules'),
-  ]);
+  expect((await escalate('First')).ruledOut).toEqual([expect.stringContaining('No pod')]);
   const { objects } = server.ports;
   objects.get = () => Promise.reject(new MendgateError('Forbidden', 'denied', 'Allow the read.'));
   expect((await escalate('Second')).ruledOut).toEqual([]);

@@ -211,6 +211,8 @@ describe('prompts', () => {
     const sources = observations.map(({ from }) => from).join('\n');
     for (const source of ['pod status', 'rule-based diagnosis', 'logs of pod', 'similar past fix', 'knowledge graph'])
       expect(sources).toContain(source);
+    // Users see these labels above the model's quotes.
+    expect(sources).not.toContain('most important first');
     expect(observations.at(-1)?.text).toContain(text);
   });
 

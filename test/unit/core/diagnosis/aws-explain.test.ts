@@ -426,7 +426,7 @@ describe('errors and signals', () => {
     });
     expect(explainCpu(98)).toMatchObject({
       titles: [],
-      evidence: expect.stringContaining('does not explain this alarm'),
+      evidence: expect.stringContaining('was already so before the failure began'),
     });
   });
 

@@ -119,6 +119,7 @@ describe('the headline without a cause', () => {
 
   test.each<[string, string, RegExp, hasEnded: boolean, ...Edit[]]>([
     ['an error', vendor, /^vouchers: ERROR .*status code 500/, true],
+    ['the limit behind a symptom', deadLetters, /^auditor: ConcurrentExecutions .* audits-dlq holds/, false],
     ['the line that an alarm counts', 'lockouts-after-release', /^signin: account locked/, false],
     ['an interruption', spot, /^rates: .*Spot Task/, true, ['1772351460', '1771574460']],
     [
@@ -144,4 +145,28 @@ describe('the headline without a cause', () => {
     expect(text).not.toMatch(/is unhealthy|has fired for it/);
     expect(fixes).toEqual([]);
   });
+});
+
+test.each([
+  [
+    'Python',
+    `Traceback (most recent call last):${'\n  File "a.py", line 7, in send\n    return send(batch)'.repeat(60)}\n`,
+  ],
+  [
+    'Java',
+    `${'Caused by: app.SendException: could not send\n\tat app.Mail.send(Mail.java:7)\n'.repeat(20)}Caused by: `,
+  ],
+])('a long stack trace of %s keeps its reason', async (_, trace) => {
+  const reason = 'app.LimitError: the payload is too large';
+  const edit = addErrors('/aws/lambda/auditor', `ERROR Unhandled exception\n${trace}${reason}`);
+  expect((await show(deadLetters, edit)).text).toContain(reason);
+});
+
+test.each([
+  ['"Statistic":"Sum","Unit":"Milliseconds"', '12 ms'],
+  ['"Statistic":"SampleCount","Unit":"Milliseconds"', '12'],
+  ['"Statistic":"Sum","Unit":"None"', '12'],
+])('a custom metric whose alarm has %s is shown as %s', async (fields, value) => {
+  const { text } = await show('lockouts-after-release', ['"Statistic":"Sum"', fields]);
+  expect(text).toMatch(new RegExp(`Lockouts.* to ${value} at`));
 });

@@ -67,6 +67,19 @@ describe('a pod that is gone', () => {
   });
 });
 
+test.each([
+  ['at the onset', 'books', 200, true],
+  ['long before', 'books', 3000, false],
+  ['in reaction', 'books', 10, false],
+  ['for another workload', 'maps', 200, false],
+])("an autoscaler's step is shown beside a cause only at the onset: %s", (_, name, age, isShown) => {
+  const spec = { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, maxReplicas: 5 };
+  const autoscaler = object('HorizontalPodAutoscaler', 'scaler', { spec });
+  const step = event(autoscaler, 'SuccessfulRescale', 'New size: 5', { type: 'Normal', first: age, last: age });
+  const logs = timedLog(steady, [work, ['ERROR write /data/index: no space left on device', 170, 0]]);
+  expect(show([...books, steady, autoscaler, step], [logs]).text.includes('New size: 5')).toBe(isShown);
+});
+
 describe('the last error of a crashed container', () => {
   const containers = [
     container({ image: 'registry.example/books:2', env: [{ name: 'APP_SHELF_ENABLED', value: 'yes' }] }),
@@ -93,6 +106,20 @@ describe('the last error of a crashed container', () => {
     expect(text.split(last)).toHaveLength(2);
     expect(overview.seen.join()).not.toContain('#');
   });
+
+  test.each(['queue.Full', 'struct.error: bad header', `ShelfError: ${'the shelf is locked, '.repeat(8)}giving up`])(
+    'has the reason of a long traceback: %s',
+    (reason) => {
+      const frames = Array(150).fill('  File "/app/shelf.py", line 7, in load\n    return load(shelf)');
+      const lines = [
+        `${ago(60)} ERROR ${'could not start '.repeat(8)}`,
+        'Traceback (most recent call last):',
+        ...frames,
+        reason,
+      ];
+      expect(show([...released, crashed()], [log(crashed(), lines.join('\n'))]).text).toContain(reason);
+    },
+  );
 
   const npm = ['code ELIFECYCLE', 'errno 1', 'Failed at the start script.'].map((line) => `npm ERR! ${line}`);
   const flush = 'ERROR failed to flush traces';

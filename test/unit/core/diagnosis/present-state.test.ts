@@ -36,8 +36,8 @@ test.for([
 });
 
 test.for([
-  ['that violates its threshold', '>', 0, 4, false, ' The metric of Errors is 4 (alerts at > 1).'],
-  ['that is back to normal', '>', 60, 0, true, ' The metric of Errors is 0 (alerts at > 1).'],
+  ['that violates its threshold', '>', 0, 4, false, ' The metric of Errors is 4 % (alerts at > 1 %).'],
+  ['that is back to normal', '>', 60, 0, true, ' The metric of Errors is 0 % (alerts at > 1 %).'],
   ['that lags behind a recovery', '>', 60, 4, true, ''],
   ['that has stopped', '>', 900, 4, false, ' The metric of Errors has no recent data.'],
   ['that restates its threshold', '==', 0, 1, false, ''],
@@ -49,7 +49,7 @@ test.for([
     values: [[Date.parse(ago(seconds)) / 1000, number]],
   });
   const series = [toSeries(1000, 9), toSeries(age, value)];
-  const result = { source: 'metrics', rule, series, violation: { from: ago(300), to: ago(0), value: 4 } };
+  const result = { source: 'metrics', rule, series, unit: '%', violation: { from: ago(300), to: ago(0), value: 4 } };
   const query = { alert: 'a', title: 'Errors', result };
   expect(summarize(app('cart', { spec }), query, hasRecovered)).toBe(`cart has 1 of 1 pods ready.${expected}`);
 });

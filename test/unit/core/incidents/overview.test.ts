@@ -183,12 +183,12 @@ test.for<[string, Parts, object]>([
     { why: 'Calls fail.', also: ['db: Disk is full'] },
   ],
   [
-    'an error whose end was cut off',
+    'an error that was summarized already',
     explainedBy({
       ref: { type: 'log', name: 'api' },
       message: 'GET /maps/fares was denied: '.padEnd(maxMessageChars, 'detail '),
     }),
-    { evidence: [{ lines: [expect.stringMatching(/^GET \/maps\/fares was denied: (detail ){24}\w*…$/)] }] },
+    { evidence: [{ lines: [expect.stringMatching(/^GET \/maps\/fares was denied: (detail ){38}detail$/)] }] },
   ],
   [
     'an error beside a change that may have caused it',
@@ -474,6 +474,19 @@ describe('what was seen', () => {
     expect(explain(error('private'), false)).toBe(`cart: an error ${since}. No cause.`);
     expect(explain(error('private', { isOngoing: false }))).toContain('No new error was seen after 12:00 UTC.');
     expect(explain(error('private', { age: 'usual' }))).toBe('No cause.');
+  });
+
+  test.each([
+    ['workload.cause-unknown', {}, true, `cart: disk failed ${since}. Broken.`],
+    ['sqs.dead-letters', {}, false, `cart: an error ${since}. Broken.`],
+    ['workload.cause-unknown', { origin: 'llm' }, true, 'Broken.'],
+    ['pod.memory-limit-exceeded', {}, true, 'Broken.'],
+  ])('precedes a finding only if that names no cause: %s %j', (id, rest, canQuote, why) => {
+    const findings = [{ ...finding(0.4, 'disk failed'), cause: { id, title: 'Broken' }, ...rest }];
+    const diagnosis = { findings, observations: [error('disk failed')], evidenceGaps: [] };
+    const overview = summarize(escalated({ diagnosis }, { canQuote }));
+    expect(overview).toMatchObject({ why, seen: [] });
+    expect(overview.evidence).toHaveLength(why === 'Broken.' ? 1 : 0);
   });
 
   test('is left out once the incident is over', () => {

@@ -44,7 +44,7 @@ export const networkDegraded = defineCause({
     const cpuObservation =
       degradation.hasCpuMetrics && degradation.cpu.length === 0 ? 'its CPU usage is unchanged' : undefined;
     const object = { from: citeObject(view) };
-    const observations = ['its pods are ready', 'its dependencies are healthy', cpuObservation].filter(
+    const observations = ['its pods are ready', 'no dependency is known to be degraded', cpuObservation].filter(
       (observation) => observation !== undefined,
     );
     return createFinding({
@@ -150,7 +150,7 @@ export const nodeNetworkDegraded = defineCause({
           from: citeSignals('metrics', { name: observer }),
           message: `their callers run on ${observer}, which retransmits packets`,
         })),
-        ...(localized.length > 0 ? [{ from, message: 'workloads on other nodes are healthy' }] : []),
+        ...(localized.length > 0 ? [{ from, message: 'no workload on another node is known to lose packets' }] : []),
       ],
       facts: {},
       affects: degradation.degradedWorkloads.map(toTarget),

@@ -136,7 +136,7 @@ function renderResource(
     return `${id} ${formatEvent({ at: change.at, message: describeResourceChange(change) })}`;
   });
   const changeGaps = (evidence.changeGaps ?? []).map((gap) => `Some may be missing: ${gap}`);
-  const measured = { ref, metrics, at: subject.clusterState.at };
+  const measured = { ref, metrics, evidence, at: subject.clusterState.at };
   const series = Object.keys(metrics).map(
     (key) => `${key}: ${formatMetricHistory(measured, key, { samples: historySamples })}`,
   );
