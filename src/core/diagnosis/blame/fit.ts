@@ -84,42 +84,64 @@ function fitInTime(candidate: Omit<Candidate, 'field' | 'time'>): ChangeFit | un
 }
 
 function fitChange(candidate: Omit<Candidate, 'field'>): ChangeFit | undefined {
-  const { examination, component, change, time } = candidate;
+  const { examination, change } = candidate;
   const fieldFits = change.fields.map((field) => fitField({ ...candidate, field }));
-  const topWeight = Math.max(...fieldFits.map(({ weight }) => weight));
-  const heaviest = fieldFits.filter(({ weight }) => weight >= topWeight / 2);
-  // A field that the errors name stands for the change, even if it is of a kind that is rarely at fault.
-  const isSingledOut = ({ signs, isEffectSeen }: FieldFit) =>
-    isEffectSeen || signs.isDangling || signs.named !== undefined;
-  const named = fieldFits.filter((fit) => isSingledOut(fit) && fit.weight >= minNamedWeight);
-  const leading = (named.length === 0 || heaviest.some(isSingledOut) ? heaviest : named).sort(compareFits);
+  const leading = selectLeadingFields(fieldFits);
   const [best] = leading;
   if (best === undefined || (examination.isRollingOut && !best.isEffectSeen)) return undefined;
-
-  const factors = {
-    effect: topWeight < minFieldWeight ? 0 : topWeight,
-    // An effect that is observed does not depend on how long it took to show.
-    time: best.isEffectSeen && time.delaySeconds !== undefined ? 1 : time.weight,
-    place: change.exposure * weighPlace(candidate),
-  };
-  const weight = factors.effect * factors.time * factors.place * (change.needsManualUndo ? manualFactor : 1);
-  const [smallest] = (['effect', 'time', 'place'] as const).toSorted((a, b) => factors[a] - factors[b]);
-  const weakest = time.delaySeconds === undefined ? 'late' : smallest;
-  // A rule that finds fault with an object that has no instances, such as a Service, agrees with a change to it.
-  const isReported = examination.path.get(component) === 0 && change.isTraceable && !isWorkload(component);
   return {
     change,
     fieldFits,
     fields: leading.flatMap(({ diff }) => diff ?? []),
-    weight,
     signs: best.signs,
-    negligibleFor: weight < minWeight ? weakest : undefined,
+    ...weighChange(candidate, getTopWeight(fieldFits), best),
     canProduce: (cause) =>
       (best.isEffectSeen || isSameTarget(cause.object, change.object)) &&
       change.fields.some((field) => field.canProduce(cause) !== false),
-    isConfirmed: isReported || best.isEffectSeen || change.predecessors === 'work',
+    isConfirmed: changesReportedObject(candidate) || best.isEffectSeen || change.predecessors === 'work',
   };
 }
+
+const getTopWeight = (fieldFits: readonly FieldFit[]): number => Math.max(...fieldFits.map(({ weight }) => weight));
+
+const isSingledOut = ({ signs, isEffectSeen }: FieldFit): boolean =>
+  isEffectSeen || signs.isDangling === true || signs.named !== undefined;
+
+/**
+ * Selects the fields that stand for a change, the best first. Those are the heaviest, unless the evidence singles out
+ * only others, which may be of a kind that is rarely at fault.
+ */
+function selectLeadingFields(fieldFits: readonly FieldFit[]): FieldFit[] {
+  const topWeight = getTopWeight(fieldFits);
+  const heaviest = fieldFits.filter(({ weight }) => weight >= topWeight / 2);
+  const singledOut = fieldFits.filter((fit) => isSingledOut(fit) && fit.weight >= minNamedWeight);
+  const leading = singledOut.length === 0 || heaviest.some(isSingledOut) ? heaviest : singledOut;
+  return leading.sort(compareFits);
+}
+
+/** Multiplies the weights of a change's effect, time and place. If the result is negligible, the smallest says why. */
+function weighChange(
+  candidate: Omit<Candidate, 'field'>,
+  fieldWeight: number,
+  { isEffectSeen }: FieldFit,
+): Pick<Fit, 'weight' | 'negligibleFor'> {
+  const { change, time } = candidate;
+  const isLate = time.delaySeconds === undefined;
+  const factors = {
+    effect: fieldWeight < minFieldWeight ? 0 : fieldWeight,
+    // An effect that is observed does not depend on how long it took to show.
+    time: isEffectSeen && !isLate ? 1 : time.weight,
+    place: change.exposure * weighPlace(candidate),
+  };
+  const weight = factors.effect * factors.time * factors.place * (change.needsManualUndo ? manualFactor : 1);
+  if (weight >= minWeight) return { weight, negligibleFor: undefined };
+  const [smallest] = (['effect', 'time', 'place'] as const).toSorted((a, b) => factors[a] - factors[b]);
+  return { weight, negligibleFor: isLate ? 'late' : smallest };
+}
+
+/** A rule that finds fault with an object that has no instances, such as a Service, agrees with a change to it. */
+const changesReportedObject = ({ examination, component, change }: Omit<Candidate, 'field'>): boolean =>
+  examination.path.get(component) === 0 && change.isTraceable && !isWorkload(component);
 
 function weighPlace({ examination, component, place }: Omit<Candidate, 'field'>): number {
   const { path, source, startsAtAlerts } = examination;

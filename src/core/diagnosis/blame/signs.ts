@@ -36,35 +36,50 @@ const sessionSeconds = 3600;
 
 /** Weighs a field, and collects the signs by which it is judged. */
 export function fitField(candidate: Candidate): FieldFit {
-  const { field, change, hasServed } = candidate;
-  const { diff, isDangling = false } = field;
+  const { field } = candidate;
+  const { diff } = field;
   const mention = findInErrors(candidate);
   if (isLimitReached(candidate) || (mention === undefined && hasItsErrors(candidate)))
     return { diff, weight: seenEffectWeight, isEffectSeen: true, signs: { isFailing: true, wasHealthyAfter: false } };
 
-  const wasHealthyAfter = hasServed && !field.canActLate;
-  const isDistinctive = mention?.isValue && mention.word.length >= distinctiveLength;
-  const alternative = candidate.isAtOnset || !change.isTraceable ? findAlternative(candidate) : undefined;
-  const signs: Signs = {
-    isDangling,
-    wasHealthyAfter,
-    named: !wasHealthyAfter || isDistinctive ? mention?.word : undefined,
-    objection:
-      change.predecessors === 'fail-alike' ? 'the instances without it fail in the same way' : findObjection(candidate),
-    isFailing: change.isTraceable ? isAtFault(candidate) : producesCause(candidate) && alternative === undefined,
-    isExplainedElsewhere: isExplainedElsewhere(candidate),
-    isRouting: change.isRouting === true && !hasCrash(candidate),
-    alternative,
-    isAtOnset: candidate.isAtOnset && field.weight > maxIdleWeight,
-  };
-  const isImage = change.isTraceable && diff?.path.at(-1) === 'image';
+  const signs = collectSigns(candidate, mention);
   return {
     diff,
     weight: field.weight * getMentionFactor(candidate, mention),
     isEffectSeen: false,
-    signs: isImage ? limitToOwnFailure(candidate, signs) : signs,
+    signs: isNewImage(candidate) ? limitToOwnFailure(candidate, signs) : signs,
   };
 }
+
+function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs {
+  const { field, change, hasServed, isAtOnset } = candidate;
+  const wasHealthyAfter = hasServed && !field.canActLate;
+  // A change that has worked is suspected again only for a mention that cannot be chance.
+  const isDistinctive = mention?.isValue && mention.word.length >= distinctiveLength;
+  return {
+    isDangling: field.isDangling === true,
+    wasHealthyAfter,
+    named: !wasHealthyAfter || isDistinctive ? mention?.word : undefined,
+    objection: findObjection(candidate),
+    ...linkToFailure(candidate),
+    isExplainedElsewhere: isExplainedElsewhere(candidate),
+    isRouting: change.isRouting === true && !hasCrash(candidate),
+    isAtOnset: isAtOnset && field.weight > maxIdleWeight,
+  };
+}
+
+/**
+ * Says whether a failure is evidence against a change. It is if the failing instances are known to run with the change.
+ * Without that knowledge, it takes a cause that the change can produce, and no better explanation.
+ */
+function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'alternative'> {
+  if (candidate.change.isTraceable)
+    return { isFailing: isAtFault(candidate), alternative: candidate.isAtOnset ? findAlternative(candidate) : undefined };
+  const alternative = findAlternative(candidate);
+  return { isFailing: producesCause(candidate) && alternative === undefined, alternative };
+}
+
+const isNewImage = ({ change, field }: Candidate): boolean => change.isTraceable && field.diff?.path.at(-1) === 'image';
 
 const isLimitReached = ({ field: { limit }, examination, component }: Candidate): boolean =>
   limit === 'reached' || (limit === 'zero' && examination.path.has(component));
@@ -114,19 +129,21 @@ function getMentionFactor(candidate: Candidate, mention: Mention | undefined): n
   return isWithin(candidate, mentionSeconds) && isNamedInPart(diff, candidate.errorText) ? mentionFactors.part : 1;
 }
 
-/**
- * Says so if a rule has found the cause, and the field cannot produce it. A client brings about a fault of its server
- * only by asking more of it, as with more replicas or a larger pool.
- */
+/** Says why a field cannot have caused the failure, as a clause. */
 function findObjection(candidate: Candidate): string | undefined {
+  if (candidate.change.predecessors === 'fail-alike') return 'the instances without it fail in the same way';
+  const cause = findUnrelatedCause(candidate);
+  return cause && `what it changed cannot produce "${cause.cause.title}"`;
+}
+
+/** Returns a cause that a rule has found, if the field cannot produce it. */
+function findUnrelatedCause(candidate: Candidate): AnalysisResult | undefined {
   const { field, place } = candidate;
   const own = listOwnCauses(candidate);
-  const isPossible =
-    own.length > 0
-      ? own.some((cause) => field.canProduce(cause) !== false)
-      : field.diff === undefined || hasGrown(field.diff);
-  const [first] = isPossible ? [] : [...own, ...place.causesBehind];
-  return first && `what it changed cannot produce "${first.cause.title}"`;
+  if (own.length > 0) return own.every((cause) => field.canProduce(cause) === false) ? own[0] : undefined;
+  // A client brings about a fault of its server only by asking more of it, as with more replicas or a larger pool.
+  const mayAskForMore = field.diff === undefined || hasGrown(field.diff);
+  return mayAskForMore ? undefined : place.causesBehind[0];
 }
 
 /** Whether a rule has found a cause on the changed object, and says that such a field can produce it. */

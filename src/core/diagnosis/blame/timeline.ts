@@ -31,32 +31,50 @@ const spreadSeconds = 30;
 export const isFixAttempt = ({ by, at, isRevert }: ReleasedChange, { alertedAt }: Examination): boolean =>
   isOwnManager(by) || (isRevert === true && alertedAt !== undefined && at > alertedAt);
 
-const findLast = (times: readonly (Instant | undefined)[]) => times.filter(Boolean).sort().at(-1);
+type Times = readonly (Instant | undefined)[];
+
+const findLast = (times: Times): Instant | undefined => times.filter(Boolean).sort().at(-1);
 
 /** Dates a failure. */
 export function buildTimeline(examination: Examination): Timeline {
-  const { path, at: now, startsAtAlerts, alertedAt, healthyUntil, isSevere, countsLines } = examination;
-  const components = [...path.keys()];
-  const conditions = components.map(({ condition }) => condition);
-  // A failure that began before a fix may have been another one, which hid a later fault.
-  const fixes = components.flatMap(({ releases }) => releases).filter((change) => isFixAttempt(change, examination));
-  const fixedAt = findLast(fixes.map(({ at }) => at)) ?? '';
-  const findFirst = (times: (Instant | undefined)[]) => times.filter((time) => time && time > fixedAt).sort()[0];
+  const { path, at: now, startsAtAlerts, alertedAt, healthyUntil } = examination;
+  const conditions = [...path.keys()].map(({ condition }) => condition);
+
+  // A failure that began before a fix may have been another one, which hid a later fault. So only later times count.
+  const fixedAt = findLastFixAttempt(examination);
+  const isSinceFix = (time: Instant | undefined) => time !== undefined && (fixedAt === undefined || time > fixedAt);
+  const findFirst = (times: Times) => times.filter(isSinceFix).sort()[0];
+
+  const firstFailure = findFirst(conditions.map(({ failingSince }) => failingSince));
+  const firstError = findFirst(conditions.map(({ errorsSince }) => errorsSince));
+  const lastWork = findFirst(conditions.map(({ workedUntil }) => workedUntil));
 
   const alertOnset = startsAtAlerts ? alertedAt : undefined;
-  const failingSince = findFirst(conditions.map((condition) => condition.failingSince));
   // Instances that have failed from their start cannot tell whether those before them failed too.
-  const onset = findFirst([alertOnset, failingSince]) ?? findFirst([alertedAt]);
-  const lastWork = findFirst(conditions.map(({ workedUntil }) => workedUntil));
-  // An error that appeared well after an alert began is not the start of the failure.
-  const isStart = lastWork && (alertOnset ?? now) > fixedAt && secondsBetween(onset ?? now, lastWork) <= spreadSeconds;
-  const workedUntil = findLast([isStart ? findFirst([lastWork, onset]) : undefined, healthyUntil]);
-
-  const firstError = findFirst(conditions.map(({ errorsSince }) => errorsSince));
-  const alerted = isSevere && !countsLines && onset ? [onset, addSeconds(onset, -spreadSeconds)] : [];
-  const firstSignAt = findFirst([failingSince, firstError]);
-  return { workedUntil, onset, alertOnset, firstSignAt, possibleStarts: [workedUntil, firstError, ...alerted] };
+  const onset = findFirst([alertOnset, firstFailure]) ?? findFirst([alertedAt]);
+  const showsStart = isSinceFix(alertOnset ?? now) && endedByOnset(lastWork, onset ?? now);
+  const workedUntil = findLast([showsStart ? findFirst([lastWork, onset]) : undefined, healthyUntil]);
+  return {
+    workedUntil,
+    onset,
+    alertOnset,
+    firstSignAt: findFirst([firstFailure, firstError]),
+    possibleStarts: [workedUntil, firstError, ...listAlertedStarts(examination, onset)],
+  };
 }
+
+function findLastFixAttempt(examination: Examination): Instant | undefined {
+  const changes = [...examination.path.keys()].flatMap(({ releases }) => releases);
+  return findLast(changes.filter((change) => isFixAttempt(change, examination)).map(({ at }) => at));
+}
+
+/** A component that worked until well after the onset does not show when the failure began. */
+const endedByOnset = (lastWork: Instant | undefined, onset: Instant): boolean =>
+  lastWork !== undefined && secondsBetween(onset, lastWork) <= spreadSeconds;
+
+/** A severe alert dates a failure by itself, unless it only counts log lines. */
+const listAlertedStarts = ({ isSevere, countsLines }: Examination, onset: Instant | undefined): Instant[] =>
+  isSevere && !countsLines && onset !== undefined ? [onset, addSeconds(onset, -spreadSeconds)] : [];
 
 /** How well the time of a change fits a failure. */
 export interface TimeFit {

@@ -199,7 +199,7 @@ title: Look at a queue
 match: { alerts: [QueueSlow] }
 connection: main
 steps: [{ name: Look, http: { url: /queue }, timeoutSeconds: 1 }]
-verification: [{ name: Healthy, http: { url: /health }, expect: result.json.ok }]
+verification: [{ name: Healthy, http: { url: /health }, expect: result.json.ok, timeoutSeconds: 1 }]
 `);
   await server.alert('QueueSlow');
   await server.drain();

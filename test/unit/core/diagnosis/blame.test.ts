@@ -2,10 +2,12 @@
 
 import { describe, expect, test } from 'vitest';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
+import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { ObservedAlert } from '../../../../src/core/diagnosis/symptoms.ts';
+import { editReport } from '../../../support/aws-report-edits.ts';
 import { collectReport, type Report, readReport } from '../../../support/aws-reports.ts';
 import { type Repeated, timedLog } from '../../../support/builders/logs.ts';
 import { cluster, object } from '../../../support/builders/network.ts';
@@ -461,4 +463,16 @@ describe('a release of an ECS service', () => {
     expect(text).toContain(evidence);
     expect(fixes).toEqual([expect.stringMatching(/^change.revert/)]);
   });
+});
+
+test('a release of a function that works is not blamed for the error of the workflow that calls it', async () => {
+  const report = editReport('state-output-too-large', ({ account }) =>
+    Object.assign(account.operations['GET /functions/usage-write/configuration'] ?? expect.unreachable(), {
+      LastModified: '2026-03-01T07:48:00Z',
+    }),
+  );
+  const { record, alerts } = await collectReport(report);
+  const { result, text } = showFirstScreen(record, { alerts });
+  expect(text).toContain('States.DataLimitExceeded');
+  expect(result.findings.flatMap(({ analysis }) => listBlamed(analysis))).toEqual([]);
 });
