@@ -2,10 +2,18 @@ import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
+import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
+import { assertCompatible, listStoredProblems } from '../../../src/core/platform/store/compatibility.ts';
+import { schemas } from '../../../src/core/platform/store/schemas.ts';
+import { loadStateMachines } from '../../../src/runtime/local/state-machines.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
+import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
 import { runCli, startServerProcess } from '../../support/process/server-process.ts';
 import { currentRelease, listPaths, releases, unpackRelease } from '../../support/releases/releases.ts';
+import { startTestServer } from '../../support/server/http.ts';
 
 /** Unpacks a release, and sets the clock of the processes that the test starts to when it stopped. */
 async function resume(name: string): Promise<string> {
@@ -58,6 +66,48 @@ describe.each(releases)('the data directory of %s', (release) => {
     );
     expect((await runCli(['--data', data, 'audit', 'verify'])).code).toBe(0);
     expect((await runCli(['--data', data, 'doctor'])).stdout).toContain('every record and setting can be read');
+  });
+});
+
+// Recording this version takes most of a minute, so the tests of both stores are in one file.
+describe.each(releases)('the table of %s', (release) => {
+  test('has only records and settings that can be read', async () => {
+    const items = (await unpackRelease(release)).table.map(fromAttributes);
+    expect(new Set(items.map(({ type }) => type)).size).toBeGreaterThan(35);
+    assertCompatible(items, 'the table');
+    expect(listStoredProblems(items)).toEqual([]);
+  });
+
+  test('belongs to workflows whose states still exist, so that they can continue', async () => {
+    const current = Object.values(loadStateMachines());
+    for (const [index, { States }] of (await unpackRelease(release)).machines.entries())
+      expect(Object.keys(States).filter((state) => !current[index]?.states.has(state))).toEqual([]);
+  });
+
+  test.skipIf(dynoxideSkipReason)('is served by the API, whichever record is damaged', async () => {
+    const { table } = await unpackRelease(release);
+    const dynamo = await startDynoxide();
+    onTestFinished(dynamo.close);
+    const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, store: createDynamoStore(dynamo) }) });
+    const put = (Item: object) => dynamo.client.send(new PutCommand({ TableName: dynamo.table, Item }));
+    for (const item of table) await put(item);
+    const get = (path: string) => server.send('GET', path, { as: 'owner' });
+    const listFailures = async () => {
+      const statuses = await Promise.all(listPaths.map(async (path) => (await get(path)).status));
+      return listPaths.filter((_, index) => statuses[index] !== 200);
+    };
+    expect(await listFailures()).toEqual([]);
+    expect((await get('/api/v1/approvals')).body.items).not.toEqual([]);
+
+    // These are single documents, not entries of a list.
+    const documents: string[] = [schemas.tenants, schemas.projects, schemas.setting].map(({ type }) => type);
+    const others = table.filter(({ type, sk, pk }) => !documents.includes(String(type)) && !/owner/.test(`${pk}${sk}`));
+    for (const item of others) await put({ ...item, body: '{"damaged' });
+    expect(await listFailures()).toEqual([]);
+
+    // An entry that is intact can refer to a damaged record.
+    for (const item of others) if (item.list !== undefined && item.type !== schemas.user.type) await put(item);
+    expect(await listFailures()).toEqual([]);
   });
 });
 

@@ -37,16 +37,12 @@ export function collectIncident({ incident, cluster }: IncidentReplay): Promise<
   return collectClusterState({ cluster, source: application, at, scope: {}, settings: collectionSettings });
 }
 
-/** Diagnoses a loaded incident. */
-export const diagnoseReplay = async (replay: IncidentReplay): Promise<Diagnosis> =>
-  toDiagnosis(diagnose(await collectIncident(replay), {}));
-
 /** Loads and diagnoses an incident by directory name. */
 export async function diagnoseIncident(
   name: string,
 ): Promise<{ incident: IncidentReplay['incident']; diagnosis: Diagnosis }> {
   const replay = loadIncident(incidentsFolder, name);
-  return { incident: replay.incident, diagnosis: await diagnoseReplay(replay) };
+  return { incident: replay.incident, diagnosis: toDiagnosis(diagnose(await collectIncident(replay), {})) };
 }
 
 /** A finding reported by the diagnosis. */

@@ -2,7 +2,9 @@
 // Measures how many causes and recorded incidents get a fix. Plans count only if plan-reviews.json accepts them.
 import { Command } from 'commander';
 import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
-import { listHeldOutIncidents, listRecordedIncidents } from '../diagnosis/dataset.ts';
+import { incidentsFolder, listHeldOutIncidents, listRecordedIncidents } from '../diagnosis/dataset.ts';
+import { loadIncident } from '../diagnosis/replay.ts';
+import { planReplay, withoutHistory } from './plan.ts';
 import { type PlanScore, scorePlans } from './score.ts';
 
 const options = new Command('npm run score -- plans')
@@ -15,7 +17,9 @@ const heldOut = listHeldOutIncidents();
 
 const results: PlanScore[] = [];
 for (const name of listRecordedIncidents()) {
-  const score = await scorePlans(name, options);
+  const replay = loadIncident(incidentsFolder, name);
+  const plans = await planReplay(options.history ? replay : await withoutHistory(replay));
+  const score = scorePlans(name, replay.incident, plans, options.history);
   const { outcome, isRegression, description, summary } = score;
   results.push(score);
   if (isRegression || (options.verbose && outcome !== 'healthy' && !heldOut.has(name)))

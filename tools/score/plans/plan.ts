@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import type { DiagnosisResult } from '../../../src/core/diagnosis/result.ts';
 import { suggestFixes, toFindingRecord } from '../../../src/core/planning/suggestions.ts';
 import { buildOfflinePlans, type OfflinePlans } from '../../../src/runtime/local/offline-plans.ts';
 import { collectIncident } from '../diagnosis/dataset.ts';
@@ -9,12 +10,13 @@ import type { IncidentReplay } from '../diagnosis/replay.ts';
 const configFolder = join(import.meta.dirname, '../../../layers/default-config');
 const { config } = readDefaultConfig(configFolder, configFolder);
 
-/** Plans a recorded incident as `mendgate plan --snapshot` does, with the default configuration. */
-export async function planReplay(replay: IncidentReplay): Promise<OfflinePlans> {
+/** Collects, diagnoses and plans a recorded incident as `mendgate plan --snapshot` does, with the default configuration. */
+export async function planReplay(replay: IncidentReplay): Promise<OfflinePlans & { result: DiagnosisResult }> {
   const state = await collectIncident(replay);
-  const { findings } = suggestFixes(diagnose(state, {}), state, config.guardrails);
+  const result = suggestFixes(diagnose(state, {}), state, config.guardrails);
+  const { findings } = result;
   const records = findings.map(toFindingRecord);
-  return buildOfflinePlans({ cluster: replay.cluster, at: state.at, records, findings, config });
+  return { ...(await buildOfflinePlans({ cluster: replay.cluster, at: state.at, records, findings, config })), result };
 }
 
 /** Hides earlier revisions and their pods, as if each workload had been deployed with its fault. */

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import type { OfflinePlans } from '../../../src/runtime/local/offline-plans.ts';
 import { incidentsFolder } from '../diagnosis/dataset.ts';
-import { loadIncident } from '../diagnosis/replay.ts';
-import { planReplay, withoutHistory } from './plan.ts';
+import type { RecordedIncident } from '../diagnosis/schemas.ts';
 
 const Reviews = z.record(z.string(), z.record(z.string(), z.union([z.literal(true), z.string()])));
 /** By incident, then by the titles of its plans: true if they fix the injected fault, or else the reason they do not. */
@@ -21,11 +21,17 @@ export interface PlanScore {
   summary: string;
 }
 
-/** Plans a recorded incident and looks the result up in plan-reviews.json. Without `history`, hides earlier revisions. */
-export async function scorePlans(name: string, { history }: { history: boolean }): Promise<PlanScore> {
-  const replay = loadIncident(incidentsFolder, name);
-  const { healthy, description } = replay.incident.answer;
-  const { plans, unplanned } = await planReplay(history ? replay : await withoutHistory(replay));
+/**
+ * Looks the plans for a recorded incident up in plan-reviews.json.
+ *
+ * @param history - Whether they were made with the earlier revisions.
+ */
+export function scorePlans(
+  name: string,
+  { answer: { healthy, description } }: RecordedIncident,
+  { plans, unplanned }: OfflinePlans,
+  history = true,
+): PlanScore {
   const titles = plans.map(({ plan }) => plan.title).join('; ');
   const reviews = planReviews[name] ?? {};
   const outcome = classify(healthy, titles, reviews[titles]);

@@ -182,7 +182,7 @@ function toFinding(examination: Examination, changes: readonly [WeighedChange, .
   const isBlamed = confidence >= likelySuspect;
   const advice = isBlamed
     ? 'Ask the author of the change whether it was intended, and undo it if not'
-    : 'Look for a cause other than a change, such as load, a dependency or an expired credential';
+    : 'Check the recent changes, and other causes such as load, a dependency or an expired credential';
   const { id, version } = suspectChange;
   const line = describeChange(best);
   const title = getReport(best).title ?? `${nameChange(line.change)} probably caused the failure`;
@@ -192,7 +192,7 @@ function toFinding(examination: Examination, changes: readonly [WeighedChange, .
     object: best.change.object,
     cause: {
       id,
-      title: isBlamed ? title : 'Cause unknown: no recent change is a likely cause',
+      title: isBlamed ? title : 'Cause unknown: no recent change is known to be the cause',
     },
     confidence,
     evidence: [
@@ -213,7 +213,7 @@ function toFinding(examination: Examination, changes: readonly [WeighedChange, .
 const maxFields = 4;
 
 function describeChange(weighed: WeighedChange): CitedLine & { change: ChangeView } {
-  const { confidence, reason } = weighed;
+  const { confidence, reason, why } = weighed;
   const { object } = weighed.change;
   const { label: from, ref } = isAwsResource(object)
     ? { label: formatAwsRef(object), ref: undefined }
@@ -221,7 +221,8 @@ function describeChange(weighed: WeighedChange): CitedLine & { change: ChangeVie
   const { change, notes } = getReport(weighed);
   const view = toChangeView(change, { maxFields });
   const role = confidence >= likelySuspect ? 'suspect' : reason ? 'weak-suspect' : 'other-change';
-  const note = [...doubts[role], ...notes].join('; ');
+  const doubts = { suspect: [], 'weak-suspect': ['it may be unrelated'], 'other-change': [why] };
+  const note = [...new Set([...doubts[role], ...notes])].join('; ');
   return {
     from,
     ...(ref && { ref }),
@@ -231,12 +232,6 @@ function describeChange(weighed: WeighedChange): CitedLine & { change: ChangeVie
     change: view,
   };
 }
-
-const doubts = {
-  suspect: [],
-  'weak-suspect': ['it may be unrelated'],
-  'other-change': ['nothing links it to the failure'],
-};
 
 /** Names the changed setting too, if there is only one. */
 function nameChange({ object, type, fields: [field, ...others] }: ChangeView): string {

@@ -74,7 +74,10 @@ function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs
  */
 function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'alternative'> {
   if (candidate.change.isTraceable)
-    return { isFailing: isAtFault(candidate), alternative: candidate.isAtOnset ? findAlternative(candidate) : undefined };
+    return {
+      isFailing: isAtFault(candidate),
+      alternative: candidate.isAtOnset ? findAlternative(candidate) : undefined,
+    };
   const alternative = findAlternative(candidate);
   return { isFailing: producesCause(candidate) && alternative === undefined, alternative };
 }

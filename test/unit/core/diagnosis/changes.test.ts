@@ -221,7 +221,7 @@ describe('the change that explains a failure', () => {
     expect(finding?.evidence.at(-1)).toMatchObject({
       role: 'other-change',
       message: expect.stringContaining('the key POOL_SIZE'),
-      note: expect.stringMatching(/^nothing links it to the failure/),
+      note: expect.stringMatching(/^it worked until the failure began/),
     });
   });
 
@@ -311,6 +311,17 @@ describe('the change that explains a failure', () => {
     const gone = find(app('prices'), 'Deployment', 'prices');
     const { plan } = investigate({ objects: [...callers, service('prices')], changes: [deleted(gone, 320)] });
     expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
+  });
+
+  it('is the deletion of a Service that an Ingress still refers to, and is as likely as any fault at its source', () => {
+    const gone = find(silent, 'Service', 'front');
+    const ingress = object('Ingress', 'front', {
+      spec: { defaultBackend: { service: { name: 'front', port: { number: 80 } } } },
+    });
+    const objects = [...silent.filter((item) => item !== gone), ingress];
+    const { finding, fixes } = investigate({ objects, changes: [deleted(gone, 320)], kind: 'Ingress' });
+    expect(fixes).toEqual(['Recreate Service front']);
+    expect(finding?.analysis.suspects?.[0]?.confidence).toBeGreaterThan(0.75);
   });
 
   it('is named, and left to a human, if it is too large for a plan', () => {
