@@ -8,8 +8,7 @@ import { getAwsCause } from '../diagnosis/causes/aws/registry.ts';
 import { findSuspect, suspectChange } from '../diagnosis/causes/changes/suspect-change.ts';
 import { draftCall, type FindingContext } from '../diagnosis/causes/derive.ts';
 import { pressureCauses } from '../diagnosis/causes/node/pressure.ts';
-import { getCategory, isSymptom } from '../diagnosis/causes/registry.ts';
-import { isStillWorking } from '../diagnosis/causes/requests/registry.ts';
+import { getCategory, getCause, isSymptom } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding } from '../diagnosis/result.ts';
 import { isSameTarget } from '../evidence/format.ts';
 import { overwrites } from './reversal.ts';
@@ -32,8 +31,8 @@ export interface RankedContext extends FindingContext {
 export function findDoubt(fix: SuggestedAction, context: RankedContext): string | undefined {
   if (isOnlySymptom(context.analysis) && (fix.source === 'estimate' || fix.source === 'default'))
     return 'the fix is a guess, because the evidence shows only a symptom';
-  if (fix.source === 'estimate' && isStillWorking(context.analysis))
-    return 'the fix is a guess, because the pod still does its usual work';
+  const guess = getCause(context.analysis.analyzer)?.describeGuess?.(context.analysis);
+  if (fix.source === 'estimate' && guess !== undefined) return `the fix is a guess, because ${guess}`;
   const againstDrain = fix.id === 'node.drain' ? findDoubtAboutDrain(context) : undefined;
   if (againstDrain !== undefined) return againstDrain;
   const undone = listUndoneChanges(fix, context);

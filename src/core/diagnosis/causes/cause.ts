@@ -64,6 +64,8 @@ export interface RankingHints {
    * A category cannot say this, because it differs between the findings of one cause.
    */
   readonly canComeFromRelease?: (analysis: AnalysisResult) => boolean;
+  /** Says why a finding is only a guess, as a clause. A fix that rests on nothing else is then not recommended. */
+  readonly describeGuess?: (analysis: AnalysisResult) => string | undefined;
   /** Set if it only affects traffic from outside the cluster. Links cannot say this, because callers are often unknown. */
   readonly isPeripheral?: true;
 }

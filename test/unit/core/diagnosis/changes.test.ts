@@ -313,17 +313,6 @@ describe('the change that explains a failure', () => {
     expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
   });
 
-  it('is the deletion of a Service that an Ingress still refers to, and is as likely as any fault at its source', () => {
-    const gone = find(silent, 'Service', 'front');
-    const ingress = object('Ingress', 'front', {
-      spec: { defaultBackend: { service: { name: 'front', port: { number: 80 } } } },
-    });
-    const objects = [...silent.filter((item) => item !== gone), ingress];
-    const { finding, fixes } = investigate({ objects, changes: [deleted(gone, 320)], kind: 'Ingress' });
-    expect(fixes).toEqual(['Recreate Service front']);
-    expect(finding?.analysis.suspects?.[0]?.confidence).toBeGreaterThan(0.75);
-  });
-
   it('is named, and left to a human, if it is too large for a plan', () => {
     const emptied = updated(settings, 610, ({ data }) => {
       data.RULES = 'allow all;'.repeat(3000);

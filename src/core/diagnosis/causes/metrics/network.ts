@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -18,7 +19,6 @@ import { listCallees, listServingWorkloads } from '../../../evidence/metrics/ser
 import { toCallEvidence } from '../../../evidence/metrics/traces.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
-import { reachesGrade } from '../confidence.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 import { findSubjectView } from '../fixes/objects.ts';
 import { restartPods } from '../fixes/rollouts.ts';
@@ -31,11 +31,12 @@ export const networkDegraded = defineCause({
   title: 'Network latency or packet loss on the workload',
   summary: 'is slowed down by network latency or packet loss',
   category: 'inferred',
-  // Below this grade, latency points to the network only by elimination.
-  canComeFromRelease: (finding) => !reachesGrade(finding, 'likely'),
+  canComeFromRelease: ({ facts }) => facts.isUnmeasured === true,
+  describeGuess: ({ facts }) => (facts.isUnmeasured ? 'no measurement shows a fault of the network' : undefined),
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
-  facts: {},
+  // `isUnmeasured` is set if latency points to the network only by elimination.
+  facts: { isUnmeasured: z.literal(true).optional() },
   recommendations: ['workload.restart', 'escalate'],
   detect: forDegradedWorkload((cluster, degraded) => {
     const cause = classifyDegradation(cluster, degraded);
@@ -56,7 +57,7 @@ export const networkDegraded = defineCause({
         ...toMetricEvidence(view, symptoms),
         { ...object, message: observations.join(', ') },
       ],
-      facts: {},
+      facts: degradation.network.length + degradedCalls.length === 0 ? { isUnmeasured: true as const } : {},
       causedBy: [
         ...listRelatedObjects(cluster, view),
         ...(cause === 'latency' ? listIndirectCauses(cluster, view) : []),

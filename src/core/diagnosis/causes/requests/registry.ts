@@ -2,7 +2,6 @@
 
 import * as z from 'zod';
 import { awsKinds } from '../../../../contracts/aws/resources.ts';
-import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { type Cause, type CauseDefinition, defineCause, type FactSchemas } from '../cause.ts';
 import type { Fix } from '../fix.ts';
@@ -121,6 +120,7 @@ export const podsStuck = defineLocalizedCause({
   category: 'inferred',
   // A replica that works has the same release.
   canComeFromRelease: ({ facts }) => facts.hasWorkingReplica !== true,
+  describeGuess: ({ facts }) => (facts.isWorking ? 'the pod still does its usual work' : undefined),
   facts: {
     pods: z.array(z.string()).optional(),
     hasWorkingReplica: z.boolean().optional(),
@@ -129,10 +129,6 @@ export const podsStuck = defineLocalizedCause({
   recommendations: ['escalate'],
   fixes: [replaceWith('pod.delete'), replaceWith('pod.evict'), replaceWith('workload.restart')],
 });
-
-/** Whether a result takes a pod for stuck although that pod still logs its usual work. */
-export const isStillWorking = ({ analyzer, facts }: AnalysisResult): boolean =>
-  analyzer === podsStuck.id && facts.isWorking === true;
 
 /** Calls fail for a reason that only the owner of their server can remove. */
 export const dependencyFailing = defineLocalizedCause({

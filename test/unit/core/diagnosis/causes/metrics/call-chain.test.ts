@@ -4,6 +4,7 @@ import type { MetricSeries } from '../../../../../../src/contracts/diagnosis/sig
 import type { KubeObject } from '../../../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../../../src/core/diagnosis/diagnose.ts';
 import { ago, crashLoopStatus, running } from '../../../../../support/builders/objects.ts';
+import { showFirstScreen } from '../../../../../support/first-screen.ts';
 import {
   type AppOptions,
   buildApps,
@@ -572,4 +573,14 @@ test('says that a slow workload gets no restart because its CPU usage is missing
   };
   expect(advise([])).toMatch(/CPU usage, so no restart is planned/);
   expect(advise(steadyCpu)).toMatch(/^Restart/);
+});
+
+test('a restart is recommended for measured packet loss, and is only an option for latency alone', () => {
+  const findRestart = (...network: MetricSeries[]) => {
+    const record = stateWithTelemetry(shop(), { metrics: [...slow('cart'), ...steadyCpu, ...network] });
+    const [finding] = showFirstScreen(record, { namespace: 'shop' }).result.findings;
+    return finding?.actions.find(({ id }) => id === 'workload.restart');
+  };
+  expect(findRestart(stepSeries('network_retransmissions_per_second', { workload: 'cart' }, 0.1, 40))).toMatchObject({ executable: true });
+  expect(findRestart()).toMatchObject({ executable: false, onRequest: true });
 });
