@@ -313,6 +313,14 @@ describe('the change that explains a failure', () => {
     expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
   });
 
+  it('is likely to be even an old deletion of a Service that a caller still has the address of', () => {
+    const gone = find(silent, 'Service', 'prices');
+    const objects = silent.filter((item) => item !== gone);
+    const { finding, fixes } = investigate({ objects, changes: [deleted(gone, 7500)] });
+    expect(fixes).toEqual(['Recreate Service prices']);
+    expect(finding?.analysis.suspects?.[0]?.confidence).toBeGreaterThan(0.75);
+  });
+
   it('is named, and left to a human, if it is too large for a plan', () => {
     const emptied = updated(settings, 610, ({ data }) => {
       data.RULES = 'allow all;'.repeat(3000);

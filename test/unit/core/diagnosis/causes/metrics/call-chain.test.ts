@@ -581,6 +581,8 @@ test('a restart is recommended for measured packet loss, and is only an option f
     const [finding] = showFirstScreen(record, { namespace: 'shop' }).result.findings;
     return finding?.actions.find(({ id }) => id === 'workload.restart');
   };
-  expect(findRestart(stepSeries('network_retransmissions_per_second', { workload: 'cart' }, 0.1, 40))).toMatchObject({ executable: true });
+  expect(findRestart(stepSeries('network_retransmissions_per_second', { workload: 'cart' }, 0.1, 40))).toMatchObject({
+    executable: true,
+  });
   expect(findRestart()).toMatchObject({ executable: false, onRequest: true });
 });
