@@ -156,6 +156,19 @@ export const maxVerificationViews = 10;
 /** Whether the measurements show that a fix was useless or harmful. */
 export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'no_effect';
 
+/**
+ * Whether a fix has made an object healthy although its requests fail as before. Either the fix is useless, or a second
+ * fault hides its effect. Only the next fix can tell.
+ */
+export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict' | 'indicators'>): boolean {
+  const health = indicators.filter(
+    ({ kind, relation, evidence }) => kind === 'availability' && relation === 'affected' && evidence === 'direct',
+  );
+  const wasUnhealthy = health.some(({ measurements }) => measurements.some(({ from, is }) => from < 0 && is === 'bad'));
+  const isHealthy = health.every(({ measurements }) => measurements.at(-1)?.is === 'good');
+  return verdict === 'no_effect' && wasUnhealthy && isHealthy;
+}
+
 /** Whether the measurements show that symptoms go on, whatever the fix has done. */
 export const haveSymptomsPersisted = (assessment: Assessment): boolean =>
   hasFixFailed(assessment) || assessment.reason === 'partial';

@@ -14,6 +14,7 @@ import {
   getFailureMode,
   hasFixFailed,
   haveSymptomsEnded,
+  mayBeMasked,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
@@ -95,6 +96,7 @@ function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
   if (verification === undefined) return 'not_run';
   if (haveSymptomsEnded(verification)) return recoveryOutcomes[remediation.recovery ?? 'fixed'];
+  if (remediation.outcome === 'kept' && mayBeMasked(verification)) return 'unknown';
   return hasFixFailed(verification) || hasFailedStep(attempt) ? 'failure' : 'unknown';
 }
 

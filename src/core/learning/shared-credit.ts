@@ -3,7 +3,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import type { Verification } from '../../contracts/remediation/verification.ts';
+import { mayBeMasked, type Verification } from '../../contracts/remediation/verification.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -18,11 +18,11 @@ type CreditPorts = Pick<Ports, 'store' | 'settings'>;
 const step = 'close-remediation';
 
 /** Whether a fix ended part of the problem, or was still waiting to take effect. */
-export function hasContributed({
-  verdict,
-  reason,
-  rollout,
-}: Pick<Verification, 'verdict' | 'reason' | 'rollout'>): boolean {
+export function hasContributed(
+  verification: Pick<Verification, 'verdict' | 'reason' | 'rollout' | 'indicators'>,
+): boolean {
+  const { verdict, reason, rollout } = verification;
+  if (mayBeMasked(verification)) return true;
   // A fix whose own symptoms ended has its credit already.
   if (verdict === 'better') return reason === 'partial';
   return verdict === 'inconclusive' && reason === 'rollout' && rollout.effectAt === undefined;

@@ -123,13 +123,21 @@ function quoteObservation(item: Observation): string[] {
   return [item.type === 'log' ? item.example : item.type === 'signal' ? item.name : item.message];
 }
 
-/** The decisive evidence is the first fact that the screen quotes for its finding, or else its best observation. */
+/**
+ * The decisive evidence is the observation in the headline, or else the first fact that the screen quotes for its
+ * finding, or else its best observation.
+ */
 function compareEvidence(before: Screen, after: Screen): Problem[] {
-  const exhibits = before.overview.evidence.filter(({ type }) => type !== 'change');
-  const decisive = [
-    ...exhibits.map(({ lines, caption }) => lines[0] ?? caption),
-    ...(before.result.observations ?? []).flatMap(quoteObservation),
-  ].find((text) => isShown(text, before));
+  const { why, evidence } = before.overview;
+  const observations = before.result.observations ?? [];
+  const headline = observations
+    .filter(({ resource }) => why.startsWith(`${resource.name}: `))
+    .flatMap(quoteObservation)
+    .filter((text) => isShown(text, { text: why }));
+  const exhibits = evidence.filter(({ type }) => type !== 'change').map(({ lines, caption }) => lines[0] ?? caption);
+  const decisive = [...headline, ...exhibits, ...observations.flatMap(quoteObservation)].find((text) =>
+    isShown(text, before),
+  );
   return decisive === undefined || isShown(decisive, after)
     ? []
     : [{ rule: 'evidence', message: `lost "${decisive}"` }];
@@ -138,7 +146,7 @@ function compareEvidence(before: Screen, after: Screen): Problem[] {
 /** Another line may say the same with other numbers, about another pod, or cut at another place. */
 const minSharedWords = 0.8;
 
-function isShown(text: string, screen: Screen): boolean {
+function isShown(text: string, screen: Pick<Screen, 'text'>): boolean {
   const listWords = (line: string): string[] => line.toLowerCase().match(/\b[a-z]{3,}\b/g) ?? [];
   const words = listWords(text);
   return screen.text

@@ -1,6 +1,7 @@
 // A plan gets credit for a recovery only if the failure ended as the plan took effect.
 import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { wasDisturbed } from './controls.ts';
+import { showedFault } from './groups.ts';
 import { isBad, selectBefore, selectLastRun, selectSince, sumSeconds, sumTotals } from './timeline.ts';
 import { hasEnoughRequests, listTrends, type Trend } from './trend.ts';
 import { getLongestPause, patience } from './window.ts';
@@ -16,7 +17,7 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
     wasDisturbed(evidence);
   if (!isDelayExplained && (rollout.crashedSeconds ?? 0) >= patience.worse) return true;
 
-  const symptoms = trends.filter(({ indicator, before }) => indicator.relation === 'affected' && before === 'bad');
+  const symptoms = trends.filter((trend) => trend.indicator.relation === 'affected' && showedFault(trend));
   // A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show.
   if (symptoms.some(({ indicator }) => indicator.kind === 'availability')) return false;
   const requests = symptoms.filter(({ indicator }) => indicator.kind === 'requests');

@@ -96,11 +96,13 @@ export const isWorse = ({ indicator, change }: Trend, affected: readonly Trend[]
 const wasOutage = ({ indicator }: Trend): boolean =>
   indicator.kind === 'requests' && getLatestShare(indicator) >= outageShare;
 
-/** Stray failures end by themselves, and a process that hangs logs no error either, so neither proves anything. */
-export function provesRecovery({ indicator, before, after }: Trend): boolean {
-  if (before !== 'bad' || isStray(indicator, selectFault(indicator).filter(isBad))) return false;
-  return indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0;
-}
+/** Whether an indicator showed the fault before the fix. Stray failures come and go by themselves. */
+export const showedFault = ({ indicator, before }: Trend): boolean =>
+  before === 'bad' && !isStray(indicator, selectFault(indicator).filter(isBad));
+
+/** A process that hangs logs no error either, so a silent log proves nothing. */
+export const provesRecovery = (trend: Trend): boolean =>
+  showedFault(trend) && (trend.indicator.kind !== 'errors' || sumTotals(selectLastRun(trend.after, 'good')) > 0);
 
 /** Whether an indicator's source has had no time yet to show what a complete fix has done. */
 export function isLagging({ indicator }: Trend, { rollout, elapsedSeconds }: RecoveryEvidence): boolean {

@@ -949,15 +949,17 @@ it('verifies a revert after which the faulty ConfigMap is pruned, unless a workl
   const objects = [...callers, ...prices.objects, settings, configMap('settings-7f9k', { POOL_SIZE: '10' })];
   const { plan } = investigate({ objects, reads: prices.reads, changes: [renamed] });
   if (plan?.verification.type !== 'kubernetes') throw new Error('no plan');
-  const verification = { ...plan.verification, affected: [toTarget(settings)] };
+  const cause = 'address.port-not-served';
+  const preconditions = [{ analyzer: cause, version: 1, object: toTarget(settings), cause, facts: {} }];
   const check = async (fixtures: KubeObject[]) => {
-    const fix = await measureFix({ ...plan, verification }, toMoment(0, objects));
+    const fix = await measureFix({ ...plan, preconditions }, toMoment(0, objects));
     const { indicators } = await fix.check(toMoment(60, fixtures));
-    const health = indicators.find(({ kind, resource }) => kind === 'availability' && resource?.name === 'settings');
-    return health?.measurements.at(-1)?.is;
+    return indicators
+      .filter(({ resource }) => resource?.name === 'settings')
+      .map(({ kind, measurements }) => `${kind} ${measurements.at(-1)?.is}`);
   };
-  expect(await check(appWithService('prices'))).toBe('good');
-  expect(await check(appWithService('prices', readsSettings))).toBe('pending');
+  expect(await check(appWithService('prices'))).toEqual(['availability good', 'cause good']);
+  expect(await check(appWithService('prices', readsSettings))).toEqual(['availability pending', 'cause pending']);
 });
 
 it('still blames a release after its revert was rolled back', () => {

@@ -4,7 +4,7 @@ import { hasContributed } from '../../../../src/core/learning/shared-credit.ts';
 const running = { is: 'running', waitedSeconds: 600 } as const;
 const complete = { is: 'complete', waitedSeconds: 60, effectAt: 10 } as const;
 
-test.for<[string, boolean, Parameters<typeof hasContributed>[0]]>([
+test.for<[string, boolean, Omit<Parameters<typeof hasContributed>[0], 'indicators'>]>([
   ['ended part of the problem', true, { verdict: 'better', reason: 'partial', rollout: complete }],
   ['had not taken effect', true, { verdict: 'inconclusive', reason: 'rollout', rollout: running }],
   [
@@ -16,5 +16,5 @@ test.for<[string, boolean, Parameters<typeof hasContributed>[0]]>([
   ['restored a state to no effect', false, { verdict: 'no_effect', rollout: complete }],
   ['was kept before any verdict', false, { verdict: 'stopped', reason: 'rollout', rollout: running }],
 ])('an earlier fix that %s shares the credit: %s', ([, expected, verification]) => {
-  expect(hasContributed(verification)).toBe(expected);
+  expect(hasContributed({ ...verification, indicators: [] })).toBe(expected);
 });

@@ -177,7 +177,9 @@ function readSubject(round: Round, clusterState: ClusterState, { object, baselin
   const state = baseline
     ? checkWorkload({ ...options, target: object, baseline, revalidation: unresolved })
     : checkOtherObject(proposal.plan, object, options);
-  return { object, state, unresolved };
+  // An object that may be gone, such as a pruned ConfigMap, has taken its finding with it.
+  const isRightlyGone = state.is === 'passed' && unresolved?.is === 'gone' && unresolved.state === 'absent';
+  return { object, state, unresolved: isRightlyGone ? undefined : unresolved };
 }
 
 function checkOtherObject(plan: Plan, target: Target, context: ObjectContext): TargetState {

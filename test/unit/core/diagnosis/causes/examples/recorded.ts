@@ -459,6 +459,7 @@ export const recordedExamples: Example[] = [
     cause: 'workload.network-degraded',
     evidence: fromRecording('069-zones-network-latency'),
     action: 'workload.restart',
+    isOption: true,
   },
   {
     cause: 'workload.outside-limit-range',
