@@ -233,3 +233,13 @@ test('the revert of a stuck rollout stays if the pods that served all along begi
   expect((await server.fix('search')).remediations[0]).toMatchObject({ outcome: 'unverified' });
   expect(server.appliedCount()).toBe(1);
 });
+
+test('a revert that ends a stuck rollout is not counted as a failure if requests fail as before', async () => {
+  const log: Surroundings['log'] = (workload) =>
+    workload === 'cart' ? '10.0.0.7 - - "GET /cart HTTP/1.1" 503 15' : undefined;
+  const server = await start(['cart'], scenarios['demo-healthy'], { log });
+  await server.fire(cart);
+  const { remediations, episodes } = await server.fix('cart');
+  expect(remediations[0]?.reason).toContain('it restored a state that has worked');
+  expect(episodes).toMatchObject([{ outcome: 'unknown' }]);
+});
