@@ -34,7 +34,7 @@ const mutants: Mutant[] = [
     file: 'src/core/execution/operations.ts',
     from: 'guardWrites(ports, proposal.tenant)',
     to: 'isOn ? ports : $&',
-    seed: 15,
+    seed: 22,
     simulation: { ...fourSteps, disturbances: ['kill switch'] },
   },
   {
@@ -57,7 +57,7 @@ const mutants: Mutant[] = [
     file: 'src/core/execution/run-steps.ts',
     from: 'await findRollbackLapse(ports, proposal)',
     to: '(isOn ? undefined : $&)',
-    seed: 3,
+    seed: 6,
     simulation: { ...fourSteps, scenario: 'demo-leak', disturbances: ['sign-out'] },
   },
   {
@@ -65,7 +65,7 @@ const mutants: Mutant[] = [
     file: 'src/runtime/local/clock/steady-clock.ts',
     from: 'if (isFollowed) shiftDeadlines(database, stepMs);',
     to: 'if (!isOn) $&',
-    seed: 2,
+    seed: 8,
     simulation: { ...successfulFix, crashes: 0, disturbances: ['clock step'], maxChoices: 1500 },
   },
   {
