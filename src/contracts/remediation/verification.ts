@@ -164,9 +164,15 @@ export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict
   const health = indicators.filter(
     ({ kind, relation, evidence }) => kind === 'availability' && relation === 'affected' && evidence === 'direct',
   );
-  const wasUnhealthy = health.some(({ measurements }) => measurements.some(({ from, is }) => from < 0 && is === 'bad'));
-  const isHealthy = health.every(({ measurements }) => measurements.at(-1)?.is === 'good');
-  return verdict === 'no_effect' && wasUnhealthy && isHealthy;
+  const timelines = health.map(({ measurements }) => measurements);
+  const wasUnhealthy = timelines.some((items) => items.findLast(({ from }) => from < 0)?.is === 'bad');
+  return verdict === 'no_effect' && wasUnhealthy && timelines.every(hasStayedGood);
+}
+
+/** A pod that crashes now and then is healthy in between, so the latest measurement alone does not tell. */
+function hasStayedGood(measurements: readonly Measurement[]): boolean {
+  const start = measurements.findIndex(({ from, is }) => from >= 0 && is === 'good');
+  return start >= 0 && measurements.slice(start).every(({ is }) => is === 'good');
 }
 
 /** Whether the measurements show that symptoms go on, whatever the fix has done. */

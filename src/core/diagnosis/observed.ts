@@ -46,7 +46,9 @@ export function listObservations(
   const components = alerting ? listReachable(starts, 'calls', 'feeds', 'needs') : listReachable(starts, 'needs');
   const observations = components.flatMap((component) => [
     ...component.observations,
-    ...(isWorkload(component) ? observeScaling(cluster, component.resource, onset) : []),
+    ...(isWorkload(component)
+      ? observeScaling(cluster, component.resource, onset, component.condition.failingSince)
+      : []),
   ]);
   const resources = [...objects.map(toTarget), ...(alarmed && record.aws ? [record.aws.subject] : [])];
   return [

@@ -4,7 +4,6 @@ import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/ev
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine, truncateMiddle } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
-import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
 
@@ -50,7 +49,8 @@ const pythonFrame =
 
 /** A long stack trace loses its frames and then its middle, because its reason is at its start or at its end. */
 function sanitizeMessage(message: string): string {
-  const text = message.length > maxMessageChars ? message.replace(stackFrame, '').replace(pythonFrame, '') : message;
+  const text =
+    message.length > limits.messageLength ? message.replace(stackFrame, '').replace(pythonFrame, '') : message;
   // The end is kept only if the whole text can be redacted.
   if (text === message || text.length > limits.traceLength) return sanitize(text);
   return truncateMiddle(normalizeLine(maskText(text), limits.traceLength), limits.messageLength);

@@ -101,8 +101,14 @@ export function observePods(cluster: ClusterState, resource: Target, view: Workl
 const scalingSeconds = 60;
 
 /** Describes the last step that each autoscaler of a workload took when a failure began. */
-export function observeScaling(cluster: ClusterState, resource: Target, onset: Onset): Observation[] {
-  const isAtOnset = (at: Instant) => isSinceOnset(at, onset) && at <= addSeconds(onset.latest, scalingSeconds);
+export function observeScaling(
+  cluster: ClusterState,
+  resource: Target,
+  onset: Onset,
+  failingSince = onset.latest,
+): Observation[] {
+  const start = failingSince < onset.latest ? failingSince : onset.latest;
+  const isAtOnset = (at: Instant) => isSinceOnset(at, onset) && at <= addSeconds(start, scalingSeconds);
   return listAutoscalers(cluster, resource).flatMap(({ metadata }): Observation[] => {
     const step = listKnownEvents(cluster, { kind: 'HorizontalPodAutoscaler', metadata })
       .filter(({ type }) => type === 'Normal')

@@ -17,7 +17,7 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
     wasDisturbed(evidence);
   if (!isDelayExplained && (rollout.crashedSeconds ?? 0) >= patience.worse) return true;
 
-  const symptoms = trends.filter((trend) => trend.indicator.relation === 'affected' && showedFault(trend));
+  const symptoms = listSymptoms(trends);
   // A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show.
   if (symptoms.some(({ indicator }) => indicator.kind === 'availability')) return false;
   const requests = symptoms.filter(({ indicator }) => indicator.kind === 'requests');
@@ -25,6 +25,13 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
   if (hadAllEndedBefore(requests, errors, settings.gapFactor)) return true;
   const prompt = requests.length > 0 ? requests : errors;
   return !isDelayExplained && prompt.length > 0 && prompt.every(hasOutlastedFix);
+}
+
+/** Stray failures say when the fault ended only if no direct indicator has shown it clearly. */
+function listSymptoms(trends: readonly Trend[]): Trend[] {
+  const bad = trends.filter(({ indicator, before }) => indicator.relation === 'affected' && before === 'bad');
+  const clear = bad.filter(showedFault);
+  return clear.some(({ indicator }) => indicator.evidence === 'direct') ? clear : bad;
 }
 
 /** A count cannot tell when within its period a failure ended. If the logged errors ended in that period, they do. */

@@ -61,7 +61,7 @@ export function describeObservations(
   const hasHeadline = screen.hasHeadline && (finding ? namesNoCause(finding) : !starting);
   // A finding that only lists changes does not say how anything fails, or that it still does.
   const hasSymptom = finding !== undefined && !listsChangesOnly(finding);
-  const best = hasSymptom ? observations.find(addsToSymptom) : added[0];
+  const best = hasSymptom ? observations.find((item) => addsToSymptom(item, screen)) : added[0];
   if (!hasHeadline || best === undefined || getRelevance(best) === 'context')
     return { seen: toLines(added.slice(0, screenSize), screen) };
   const end = hasSymptom ? undefined : describeEnd(observations);
@@ -74,9 +74,16 @@ export function describeObservations(
   };
 }
 
-/** A failed check and the alert's own metric say only that something fails, as the finding of a symptom does. */
-const addsToSymptom = (item: Observation): boolean =>
-  item.type !== 'check' && !(item.type === 'signal' && item.isAlerting);
+/**
+ * Whether an observation says more than the finding of a symptom does. A failed check and the alert's own metric say only
+ * that something fails. An error that has stopped and a step of an autoscaler need not be part of the failure.
+ */
+function addsToSymptom(item: Observation, { canQuote }: Screen): boolean {
+  if (item.type === 'signal') return !item.isAlerting;
+  if (!canQuote) return false;
+  if (item.type === 'log') return item.severity === 'failed-request' || getRelevance(item) !== 'sign';
+  return item.type === 'event' && !item.isScaling;
+}
 
 const isSymptom = ({ cause }: Finding): boolean =>
   getAwsCause(cause.id)?.isSymptom || isSymptomOnly(getCause(cause.id) ?? {});

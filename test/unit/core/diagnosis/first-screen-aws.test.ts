@@ -153,6 +153,10 @@ test.each([
     `Traceback (most recent call last):${'\n  File "a.py", line 7, in send\n    return send(batch)'.repeat(60)}\n`,
   ],
   [
+    'Python that is stored whole',
+    `Traceback (most recent call last):${'\n  File "a.py", line 7, in send\n    return send(batch)'.repeat(8)}\n`,
+  ],
+  [
     'Java',
     `${'Caused by: app.SendException: could not send\n\tat app.Mail.send(Mail.java:7)\n'.repeat(20)}Caused by: `,
   ],

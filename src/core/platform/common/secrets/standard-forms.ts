@@ -10,7 +10,7 @@ const arnType = /(?:(?:alarm|cluster|db|execution|function|layer|log-group|secre
 /** A name ends at a colon. What follows is judged like any other text, because it can be the password of `NAME:PASSWORD`. */
 const arnName = /[\w./*-]{1,1000}(?![\w./*!@#$%^+-])/;
 /** The name of a secret can have more symbols, as in `rds!db-…`. Secrets Manager appends six random characters to it. */
-const secretName = /secret:[\w/+=.@!-]{1,512}-[A-Za-z\d]{6}(?![\w/*!@#$%^+=-])/;
+const secretName = /secret:[\w/+.@!-]{1,512}-[A-Za-z\d]{6}(?![\w/*!@#$%^+=-])/;
 
 const publicForms = [
   new RegExp(arnStart.source + secretName.source),

@@ -18,14 +18,27 @@ const VerdictRecord = z.strictObject({
   recorded: MeasuredFix,
 });
 
+const readRecord = (file: string) => VerdictRecord.parse(JSON.parse(readFileSync(new URL(file, folder), 'utf8')));
+
 test.for(readdirSync(folder))('the measurements in %s get the expected verdict', (file) => {
-  const { situation, expected, recorded } = VerdictRecord.parse(
-    JSON.parse(readFileSync(new URL(file, folder), 'utf8')),
-  );
+  const { situation, expected, recorded } = readRecord(file);
   const assessment = assess(recorded);
   const credit = {
     hasEndedByItself: hasEndedByItself(recorded),
     hasContributed: hasContributed({ ...recorded, ...assessment }),
   };
   expect({ ...assessment, ...credit }, situation).toMatchObject(expected);
+});
+
+test('a fix gets no credit if the only failure that was measured directly is a stray one from long before', () => {
+  const { recorded } = readRecord('stray-failure-before-the-fix.json');
+  const indicators = recorded.indicators.filter(({ kind }) => kind !== 'metric');
+  expect(hasEndedByItself({ ...recorded, indicators })).toBe(true);
+});
+
+test('a fix without effect shares no credit if its pods were healthy only between crashes', () => {
+  const { recorded } = readRecord('ready-pods-behind-a-second-fault.json');
+  const health = recorded.indicators.find(({ kind }) => kind === 'availability');
+  health?.measurements.push({ from: 94, to: 100, is: 'bad' }, { from: 100, to: 110, is: 'good' });
+  expect(hasContributed(recorded)).toBe(false);
 });

@@ -270,6 +270,7 @@ describe('standard forms', () => {
     ['AUTH', 'arn:aws:iam::111122223333:role/app:§', 'Xk9fT2qLm8Zr4Vb7Nw1c'],
     ['TARGET', 'arn:aws:iam::111122223333:user/bob:§', 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYz9Qk2LmP0a'],
     ['TARGET', 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:rds!db-Qw3rTy:§', 'Xk9fT2qLm8Zr4Vb7Nw1c'],
+    ['TARGET', 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:db-Qw3rTy=§', 'Xk9!pQ2z+Lm4@vR7-a8Bc3D'],
     ['TARGET', 'arn:aws:s3:::exports:§', 'Xk9fT2qLm8Zr4Vb7Nw1c'],
     ['TARGET', 'arn:aws:rds:eu-west-1:111122223333:db:orders:§', 'Xk9fT2qLm8Zr4Vb7Nw1c'],
     ['TARGET', 'arn:aws:iam::111122223333:role/app,§', 'x7Kq2LmP9aZt'],
