@@ -165,6 +165,19 @@ describe('a change is undone', () => {
   });
 
   test.for([
+    ['eventSources[u1].enabled', mapping({ enabled: false, batchSize: 5 }), mapping({ enabled: false, batchSize: 4 })],
+    ['eventSources[u1].enabled', mapping({ enabled: false, batchSize: 5 }), mapping({ enabled: false, batchSize: 1 })],
+    ['reservedConcurrency', { reservedConcurrency: 0 }, mapping({ enabled: true, batchSize: 4 })],
+  ] as const)('if it stopped a consumer by %s, and a later one lowered another limit (%#)', ([field, stop, later]) => {
+    const working = { reservedConcurrency: 9, ...mapping({ enabled: true, batchSize: 5 }) };
+    const stopped = { ...working, ...stop };
+    const idle = named('worker', lambda({}, { Invocations: stepAt(onset, 50, undefined) }));
+    const worker = changed(changed(idle, onset + 1, working, stopped), onset, stopped, { ...stopped, ...later });
+    const jobs = queue({}, { ...traffic(rise(600, 0), rise(600, 0)), ApproximateAgeOfOldestMessage: rise(1, 500) });
+    expect(explain('ApproximateAgeOfOldestMessage', listing(jobs, worker), worker).undo).toEqual([field]);
+  });
+
+  test.for([
     [onset, 0, 300, ['eventSources[u1].batchingWindow']],
     [90, 5, 0, undefined],
   ] as const)('if %i minutes ago it changed a batching window from %i to %i s: %j', ([age, before, after, undo]) => {

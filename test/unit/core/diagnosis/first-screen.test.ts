@@ -4,6 +4,8 @@ import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { extractChanges } from '../../../../src/core/diagnosis/collect/changes.ts';
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
+import { describeObservations } from '../../../../src/core/incidents/overview/observations.ts';
 import { type Repeated, timedLog } from '../../../support/builders/logs.ts';
 import { cluster, object } from '../../../support/builders/network.ts';
 import {
@@ -78,6 +80,34 @@ test.each([
   const step = event(autoscaler, 'SuccessfulRescale', 'New size: 5', { type: 'Normal', first: age, last: age });
   const logs = timedLog(steady, [work, ['ERROR write /data/index: no space left on device', 170, 0]]);
   expect(show([...books, steady, autoscaler, step], [logs]).text.includes('New size: 5')).toBe(isShown);
+});
+
+describe('beside a pod that has failed its probe since before the alert', () => {
+  const unready = pod(`${set}-x2k8d`, {
+    set,
+    readySince: 400,
+    metadata: { creationTimestamp: ago(9000) },
+    statuses: [running('app', { ready: false, state: { running: { startedAt: ago(9000) } } })],
+  });
+  const message = 'Readiness probe failed: HTTP probe failed with statuscode: 503';
+  const objects = [...books, unready, event(unready, 'Unhealthy', message, { first: 400, last: 5, count: 40 })];
+
+  test('an error that has stopped is not the headline', () => {
+    const logs = timedLog(unready, [work, ['ERROR avatar is too large', 1500, 1400]]);
+    expect(show(objects, [logs]).overview.why).toContain(message);
+  });
+
+  test("an autoscaler's later step is not shown", () => {
+    const spec = { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'books' }, maxReplicas: 5 };
+    const autoscaler = object('HorizontalPodAutoscaler', 'scaler', { spec });
+    const step = event(autoscaler, 'SuccessfulRescale', 'New size: 5', { type: 'Normal', first: 90, last: 90 });
+    expect(show([...objects, autoscaler, step]).text).not.toContain('New size');
+  });
+
+  test('an event is not the headline where it may not be quoted', () => {
+    const screen = { shown: [], subject: undefined, hasHeadline: true, canQuote: false };
+    expect(describeObservations(toDiagnosis(show(objects).result), screen).headline).toBeUndefined();
+  });
 });
 
 describe('the last error of a crashed container', () => {

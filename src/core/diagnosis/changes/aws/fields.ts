@@ -5,11 +5,12 @@ import { isLowered } from '../../../evidence/aws/limits.ts';
 import { median } from '../../../evidence/aws/metrics.ts';
 import type { AwsView } from '../../../evidence/aws/view.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import { getAwsCause } from '../../causes/aws/registry.ts';
 import { type AwsComponent, listSymptoms } from '../../graph/aws-component.ts';
 import { findFailedCall } from '../../graph/component.ts';
 import type { FieldEffect } from '../release.ts';
-import { getSetting, isServedByAlias, isVersioned, type StandingChange } from './changes.ts';
+import { getSetting, isServedByAlias, isVersioned, listStandingChanges, type StandingChange } from './changes.ts';
 import { getEffectiveTime, hasServed } from './timing.ts';
 
 /** The weights of fields, where 1 is an edit of a setting that requests depend on. */
@@ -81,7 +82,7 @@ export function weighSetting(component: AwsComponent, change: StandingChange, fi
 function describeLimit(component: AwsComponent, change: StandingChange, field: FieldDiff): FieldEffect['limit'] {
   const { limits } = getSetting(component.view, field);
   if (limits === undefined) return undefined;
-  if (!isLowered(field)) return 'loose';
+  if (!isLowered(field) || isBehindStop(component, field)) return 'loose';
   if (isReached(component, change, field)) return 'reached';
   if (limits.length > 0 && isStop(component, change, field)) return 'zero';
   return isTight(component, change, field) ? 'tight' : 'loose';
@@ -90,6 +91,16 @@ function describeLimit(component: AwsComponent, change: StandingChange, field: F
 /** Whether a limit was set to zero. A resource that has logged new errors since then still runs. */
 const isStop = (component: AwsComponent, change: StandingChange, { after }: FieldDiff): boolean =>
   Number(after) === 0 && !component.errors.some(({ entry: { at = '' } }) => at > getEffectiveTime(component, change));
+
+/** No request reaches a limit while another one, of the same part or of the whole resource, is zero. */
+function isBehindStop(component: AwsComponent, field: FieldDiff): boolean {
+  const { view } = component;
+  if (Number(field.after) === 0) return false;
+  const stops = listStandingChanges(view).flatMap((change) =>
+    (change.diff ?? []).filter((other) => getSetting(view, other).limits?.length && isStop(component, change, other)),
+  );
+  return stops.some(({ path }) => path.length === 1 || isJsonEqual(path.slice(0, -1), field.path.slice(0, -1)));
+}
 
 /**
  * Whether a signal shows a lowered limit to be reached. Load can reach it long after the change. Errors and
