@@ -1,5 +1,6 @@
 import { join } from 'shlex';
 import type * as z from 'zod';
+import type { FieldPath } from '../../contracts/changes/change.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
@@ -47,6 +48,8 @@ export interface ActionDraft {
   writes: Write[];
   /** A clause for each part of a release that it cannot restore. */
   omitted?: string[];
+  /** The fields of an AWS target that it cannot restore. */
+  omittedPaths?: readonly FieldPath[];
   /** Steps outside Kubernetes. They run after the writes. */
   steps?: AwsStepDraft[];
   /** Replaces the diff of the writes. */

@@ -11,6 +11,7 @@ import { pressureCauses } from '../diagnosis/causes/node/pressure.ts';
 import { getCategory, getCause, isSymptom } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding } from '../diagnosis/result.ts';
 import { isSameTarget } from '../evidence/format.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import { overwrites } from './reversal.ts';
 
 /** A finding, and its place among the others. */
@@ -38,8 +39,17 @@ export function findDoubt(fix: SuggestedAction, context: RankedContext): string 
   const undone = listUndoneChanges(fix, context);
   if (undone.length > 0 && undone.every(({ reason }) => reason === undefined))
     return 'nothing links the change that the fix undoes to the failure';
+  if (omitsBlamedFields(fix, context)) return 'the fix does not restore the setting that the evidence blames';
   const better = findBetterExplanation(context, undone);
   return better && `the finding on ${better.object.kind} ${better.object.name} explains the failure better`;
+}
+
+/** Whether a revert restores only the parts of a change that nothing speaks against. */
+function omitsBlamedFields(fix: SuggestedAction, context: FindingContext): boolean {
+  const { blamedFields = [], fields = [] } = findSuspect(context.analysis, fix) ?? {};
+  if (blamedFields.length === 0 || fields.length <= 1) return false;
+  const { omittedPaths = [] } = draftCall(fix, context) ?? {};
+  return blamedFields.every(({ path }) => omittedPaths.some((omitted) => isJsonEqual(omitted, path)));
 }
 
 function findDoubtAboutDrain({ analysis, decisions = [] }: RankedContext): string | undefined {

@@ -27,6 +27,7 @@ interface Restore {
   diff: string;
   /** A clause for each value that stays. */
   omitted: string[];
+  omittedPaths?: FieldPath[];
   /** A sentence for each copy that it makes. */
   notes: string[];
   replicas: number;
@@ -80,7 +81,7 @@ export function draftRestore(
     solution: sentences.join(' '),
     preview: formatCommands(restores),
     diff: restores.map(({ diff }) => diff).join(''),
-    ...(omitted.length > 0 && { omitted }),
+    ...(omitted.length > 0 && { omitted, omittedPaths: restores[0]?.omittedPaths ?? [] }),
     blastRadius: {
       workloads: changed.length,
       replicas: restores.reduce((total, { replicas }) => total + replicas, 0),
@@ -117,14 +118,13 @@ function draftPart(
   const isWritable = (field: FieldDiff) =>
     getSetting(field).restoredBy !== undefined && (field.path[0] === 'env' || typeof field.path.at(-1) === 'string');
   const writable = fields.filter(isWritable);
-  const omitted = fields
-    .filter((field) => !isWritable(field) && !getSetting(field).detailOf)
-    .map((field) =>
-      describeOmitted(
-        field,
-        `Mendgate never changes it${field.path[0] === 'code' ? `: ${describeRedeploy(stack)}` : ''}`,
-      ),
-    );
+  const unwritable = fields.filter((field) => !isWritable(field) && !getSetting(field).detailOf);
+  const omitted = unwritable.map((field) =>
+    describeOmitted(
+      field,
+      `Mendgate never changes it${field.path[0] === 'code' ? `: ${describeRedeploy(stack)}` : ''}`,
+    ),
+  );
   if (writable.length === 0) return omit(omitted);
 
   if (view?.settings === undefined) return refuseUnread(object, context.cluster);
@@ -183,6 +183,7 @@ function draftPart(
     commands: changes.map((change) => formatCommand(object, view, change)),
     diff: changes.length > 0 ? renderFields(object, [...shown, ...listDetails(allowed)]) : '',
     omitted,
+    omittedPaths: [...unwritable, ...values.filter((value) => !allowed.includes(value))].map(({ path }) => path),
     notes: [...(republication ? [republication.note] : []), ...copies.map(describeCopy)],
     replicas: Math.max(0, ...changes.map((change) => countReplicas(change, view))),
   };

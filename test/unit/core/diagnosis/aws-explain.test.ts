@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import type { AwsEvidence, AwsResourceChange, AwsResourceEvidence } from '../../../../src/contracts/aws/evidence.ts';
 import { formatFieldName } from '../../../../src/contracts/changes/change.ts';
 import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
@@ -20,6 +21,7 @@ import {
   targetGroup,
   traffic,
 } from '../../../support/builders/aws.ts';
+import { showFirstScreen } from '../../../support/first-screen.ts';
 
 type Resource = AwsResourceEvidence;
 type Alarm = AwsEvidence['alarms'][number];
@@ -38,14 +40,13 @@ function explain(alarm: string | Alarm, ...resources: [Resource, ...Resource[]])
     alertedAt: minutesAgo(5),
     alarms: typeof alarm === 'string' ? [] : [alarm],
     gaps: [],
-    enabledActions: [],
+    enabledActions: AwsActionId.options,
   };
-  const { findings, observations = [] } = diagnose(
-    { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws },
-    {},
-  );
+  const record = { schema: 'mendgate.cluster-state/1' as const, source: 'test', at, reads: [], aws };
+  const { findings, observations = [] } = diagnose(record, {});
   const [blamed] = listBlamed(findings[0]?.analysis ?? {});
   return {
+    listFixes: () => showFirstScreen(record, {}).fixes,
     titles: findings.map(({ cause }) => cause.title),
     undo: blamed?.fields?.map(({ path }) => formatFieldName(path)),
     others: blamed?.others?.map(({ object }) => object.name),
@@ -396,7 +397,7 @@ test('a change to the role of a function that is denied a call is named, with th
     message: 'DeleteRolePolicy',
     object: { kind: 'AWS::IAM::Role', name: 'app' },
   };
-  expect(explain('Errors', { ...denied, changes: [change] })).toEqual({
+  expect(explain('Errors', { ...denied, changes: [change] })).toMatchObject({
     titles: ['A change to IAM Role app probably caused the failure'],
     undo: undefined,
     evidence: expect.stringMatching(/^A change .*DeleteRolePolicy, by dana.*\n.*dynamodb:PutItem/),
@@ -450,4 +451,19 @@ describe('errors and signals', () => {
       evidence: 'Invocations fell from 50/min to 0/min at 07:40 UTC',
     });
   });
+});
+
+test.for<[string, number, Settings, Settings]>([
+  ['ERROR AccessDeniedException: not authorized to perform dynamodb:PutItem', 0, { role: 'one' }, { role: 'two' }],
+  [
+    'ERROR Runtime.HandlerNotFound: main.serve is undefined',
+    0,
+    { handler: 'a.b', code: '1' },
+    { handler: 'main.serve', code: '2' },
+  ],
+  ['ERROR LOG_LEVEL is invalid', 1, { role: 'one' }, { role: 'two' }],
+  [bug, 1, { code: '1' }, { code: '2' }],
+])('after "%s", a change that can be undone only in part has %i recommended fixes', ([error, count, before, after]) => {
+  const resource = changed(failing(error), onset, { ...before, ...tuned[0] }, { ...after, ...tuned[1] });
+  expect(explain('Errors', resource).listFixes()).toHaveLength(count);
 });

@@ -80,6 +80,9 @@ function listRiskyFields(component: AwsComponent, change: StandingChange, { susp
   );
 }
 
+/** Time alone does not say which of several settings is at fault. */
+const singlesOut = (reason: ReleaseVerdict['reason']): boolean => reason === 'named' || reason === 'failing';
+
 function reportRelease(
   component: AwsComponent,
   change: StandingChange,
@@ -92,8 +95,7 @@ function reportRelease(
   const best = verdict.fields.slice(0, 1);
   const undone = reason ? listRiskyFields(component, change, verdict) : diff;
   const fields = [...new Set([...verdict.fields.filter((field) => undone.includes(field)), ...undone])];
-  // Time alone does not say which of several settings is at fault.
-  const isSingledOut = reason === 'named' || reason === 'failing' || Math.max(fields.length, published.length) <= 1;
+  const isSingledOut = singlesOut(reason) || Math.max(fields.length, published.length) <= 1;
   const shown = [...new Set([...best, ...(isSingledOut ? [] : published), ...fields])];
   const also = others.map((part) => `${labelFields(part.fields)} of ${nameResource(part.object)}`).join(' and ');
   // A limit can be blamed although it has served, and the approver is told so.
@@ -112,13 +114,13 @@ function reportRelease(
 function toSuspect(change: StandingChange, verdict: ReleaseVerdict, { object, fields }: Part, others: Part[]): Suspect {
   const { at, by, stack, revision, diff = [], published = [], details = [] } = change;
   const { confidence, reason, suspected, wasHealthyAfter } = verdict;
-  const named = [...published, ...diff].filter((field) => suspected.get(field) === 'named');
+  const blamed = [...published, ...diff].filter((field) => singlesOut(suspected.get(field)));
   return {
     object,
     ...(fields.length > 0 && { fields: [...fields, ...details] }),
     confidence,
     ...(reason && { reason }),
-    ...(named.length > 0 && { blamedFields: named.map(toBlamedField) }),
+    ...(blamed.length > 0 && { blamedFields: blamed.map(toBlamedField) }),
     at,
     ...(by && { by }),
     ...(stack && { stack, revision }),
