@@ -7,6 +7,7 @@ import { formatObservation, isAtLimit, type Observation, toQuote } from '../../c
 import { toTargetKey } from '../evidence/format.ts';
 import type { Onset } from '../evidence/logs/rates.ts';
 import { compareStrings } from '../evidence/state/cluster-state.ts';
+import { maskVariableWords } from '../platform/common/variable-words.ts';
 import { isSinceOnset } from './graph/onset.ts';
 
 /**
@@ -99,11 +100,14 @@ const limits: Record<Observation['type'], { total: number; ofResource: number }>
   change: { total: 2, ofResource: 2 },
 };
 
+/** A shared library or sidecar logs the same error in every workload. Two of them show that it is widespread. */
+const maxResourcesPerMessage = 2;
+
 /** How many observations a first screen has room for. */
 export const screenSize = 5;
 
 /**
- * Lists the observations that a diagnosis keeps, the most important first. No resource and no type takes all the top places.
+ * Lists the observations that a diagnosis keeps, the most important first. No resource, message or type takes all the top places.
  *
  * @param observations - Those of the most relevant resource first.
  */
@@ -113,8 +117,13 @@ export function selectObservations(observations: readonly Observation[], alerted
     (item) => item.type !== 'log' || item.age !== 'usual' || item.isOngoing || item.isBeforeCrash,
   );
   const ranked = takeFirst(rankObservations(relevant, alerted), toIdentity, () => 1);
-  const spread = takeFirst(
+  const varied = takeFirst(
     ranked.filter((item) => getRelevance(item) !== 'context'),
+    toMessage,
+    () => maxResourcesPerMessage,
+  );
+  const spread = takeFirst(
+    varied,
     ({ type, resource }) => `${type} ${toTargetKey(resource)}`,
     ({ type }) => limits[type].ofResource,
   );
@@ -141,6 +150,10 @@ function toIdentity(item: Observation): string {
   const isShared = item.type === 'signal' || (item.type === 'event' && isAwsResource(item.resource));
   return `${isShared ? '' : toTargetKey(item.resource)} ${formatObservation(item)}`;
 }
+
+/** Leaves out the times and IDs of a log line, which differ between resources. */
+const toMessage = (item: Observation): string =>
+  item.type === 'log' ? maskVariableWords(item.example).replace(/\P{L}+/gu, '') : toIdentity(item);
 
 /** Keeps the first few observations of each group. */
 function takeFirst(

@@ -422,6 +422,16 @@ describe('what was seen', () => {
     expect(show([latency, usual]).at(-1)).toBe('no favicon (logged 3 times, and also before the failure)');
   });
 
+  test('has room for failed requests if every workload logs the same error', () => {
+    const shared = [...'abcdef'].map((name, index) => error(`sync ${index} failed`, { resource: { ...cart, name } }));
+    const requests = error('GET /pay 503', { severity: 'failed-request' });
+    const ranked = selectObservations([...shared, requests], {
+      resources: [cart],
+      onset: { earliest: at, latest: at },
+    });
+    expect(show(ranked).join()).toContain('GET /pay 503');
+  });
+
   test('names each resource if there is more than one', () => {
     const elsewhere = error('disk failed', { resource: { kind: 'StatefulSet', namespace: 'data', name: 'db' } });
     expect(show([elsewhere, latency])).toEqual([
