@@ -79,7 +79,10 @@ function fitInTime(candidate: Omit<Candidate, 'field' | 'time'>): ChangeFit | un
   const { change, component, timeline, examination } = candidate;
   const fit = fitChange({ ...candidate, time: weighTime(change, component, timeline, examination.at) });
   if (change.findLoading(timeline.onset ?? examination.at) !== undefined) return fit;
-  const later = fitChange({ ...candidate, time: weighAgainst(change, timeline.firstSignAt ?? examination.at) });
+  // If only the new instances fail, older errors elsewhere on the path do not date their failure.
+  const { hasWorkingPredecessor, failingSince } = component.condition;
+  const firstSignAt = (hasWorkingPredecessor ? failingSince : undefined) ?? timeline.firstSignAt ?? examination.at;
+  const later = fitChange({ ...candidate, time: weighAgainst(change, firstSignAt) });
   return later?.signs.named && !fit?.signs.named ? later : fit;
 }
 

@@ -299,6 +299,22 @@ describe('a faulty release beside another fault', () => {
     expect(fixes).toContain('change.revert: Revert the image of Deployment api');
   });
 
+  test('is blamed if its crash names it, although a dependency began to log errors earlier', () => {
+    const log: Repeated[] = [
+      ['INFO counted item #', 900, 1],
+      ['ERROR report # is malformed', 560, 1],
+    ];
+    const api: App = {
+      env: { STOCK_URL: 'http://stock', LEVEL: 'info' },
+      releases: [{ age: 400, env: { LEVEL: 'verbose' } }],
+      log: [once('FATAL unknown level: verbose', 40)],
+      state: 'crashing',
+      olderPod: 'ready',
+    };
+    const { fixes } = show({ api, stock: { port: 80, log } }, alertOn('api', 300));
+    expect(fixes).toEqual([expect.stringMatching(/^change.revert: .*LEVEL/)]);
+  });
+
   test('gets its own plan if the errors of a caller name both', () => {
     const log: Repeated[] = [
       ['INFO served page #', 900, 1],
