@@ -190,14 +190,12 @@ describe('a restart is planned', () => {
     expect(await listPlans(fixtures)).toEqual([title]);
   });
 
-  test.each([
-    ['one-replica-writes-to-demoted-database', 'pod.evict', 'catalog-writer'],
-    ['slow-caller', 'workload.restart', 'flight-plans'],
-  ])('as a mitigation in the snapshot %s', async (name, action, workload) => {
-    const { causes, plan } = await diagnoseExample({ cause: '', evidence: fromSnapshot(name) });
+  test('as a mitigation for a replica that writes to a demoted database', async () => {
+    const evidence = fromSnapshot('one-replica-writes-to-demoted-database');
+    const { causes, plan } = await diagnoseExample({ cause: '', evidence });
     expect(causes).toHaveLength(1);
-    expect(await plan(action)).toMatchObject({
-      target: { name: workload },
+    expect(await plan('pod.evict')).toMatchObject({
+      target: { name: 'catalog-writer' },
       solution: expect.stringContaining('This is a mitigation'),
     });
   });

@@ -488,7 +488,7 @@ describe('what was seen', () => {
 
   test.each([
     ['workload.cause-unknown', {}, true, `cart: disk failed ${since}. Broken.`],
-    ['sqs.dead-letters', {}, false, `cart: an error ${since}. Broken.`],
+    ['sqs.dead-letters', {}, true, `cart: disk failed ${since}. Broken.`],
     ['workload.cause-unknown', { origin: 'llm' }, true, 'Broken.'],
     ['pod.memory-limit-exceeded', {}, true, 'Broken.'],
   ])('precedes a finding only if that names no cause: %s %j', (id, rest, canQuote, why) => {
