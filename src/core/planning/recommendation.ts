@@ -39,9 +39,16 @@ export function findDoubt(fix: SuggestedAction, context: RankedContext): string 
   const undone = listUndoneChanges(fix, context);
   if (undone.length > 0 && undone.every(({ reason }) => reason === undefined))
     return 'nothing links the change that the fix undoes to the failure';
+  if (missesNamedChange(undone, context)) return 'the errors name another change than the one that the fix undoes';
   if (omitsBlamedFields(fix, context)) return 'the fix does not restore the setting that the evidence blames';
   const better = findBetterExplanation(context, undone);
   return better && `the finding on ${better.object.kind} ${better.object.name} explains the failure better`;
+}
+
+function missesNamedChange(undone: readonly Suspect[], { analysis }: FindingContext): boolean {
+  const blamed = listBlamed(analysis);
+  const undoesOnlyOthers = undone.length > 0 && !undone.some((suspect) => blamed.includes(suspect));
+  return undoesOnlyOthers && blamed.some(({ reason }) => reason === 'named');
 }
 
 /** Whether a revert restores only the parts of a change that nothing speaks against. */
@@ -105,7 +112,7 @@ export function confirmSuspects(finding: AnalyzedFinding, context: FindingContex
     .flat();
   const confirm = <Line extends CitedLine>(line: Line): Line =>
     line.role === 'weak-suspect' && confirmed.some((suspect) => describesSuspect(line, suspect))
-      ? { ...line, role: 'suspect', note: 'the fault is in what it changed' }
+      ? { ...line, role: 'suspect', note: 'what it changed can produce this cause' }
       : line;
   return {
     ...finding,

@@ -962,6 +962,30 @@ it('verifies a revert after which the faulty ConfigMap is pruned, unless a workl
   expect(await check(appWithService('prices', readsSettings))).toEqual(['availability pending', 'cause pending']);
 });
 
+it('does not blame or roll back an image if the crash names a setting that someone else changed', () => {
+  const { objects, reads } = crashingApp(
+    'front',
+    'FATAL configuration: invalid value "0" for POOL_SIZE',
+    readsSettings,
+  );
+  const workload = find(objects, 'Deployment', 'front') as Deployment;
+  const good = structuredClone(workload.spec.template);
+  for (const container of good.spec.containers) container.image = 'registry.example/shop/cart:1.4.1';
+  const revisions = [
+    { number: 0, template: good, available: 1, age: 86_400 },
+    { number: 1, template: workload.spec.template, age: 610 },
+  ];
+  const release = { ...updated(workload, 610, ({ spec }) => Object.assign(spec, { template: good })), by: 'pipeline' };
+  const others = objects.filter(({ kind }) => kind !== 'Deployment' && kind !== 'ReplicaSet');
+  const { finding, optional } = investigate({
+    objects: [...deployment('front', revisions), ...others, settings],
+    reads,
+    changes: [poolChange(620), release],
+  });
+  expect(finding?.evidence.filter(({ role }) => role === 'suspect')).toMatchObject([{ ref: { name: 'settings' } }]);
+  expect(optional?.join()).toMatch(/Roll front back|image/);
+});
+
 it('still blames a release after its revert was rolled back', () => {
   const { objects, reads } = crashingApp('front', 'Abbruch');
   const workload = find(objects, 'Deployment', 'front') as Deployment;
