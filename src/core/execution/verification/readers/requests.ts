@@ -2,7 +2,7 @@
 import type { Measurement } from '../../../../contracts/remediation/verification.ts';
 import { selectFailure } from '../failure-size.ts';
 import { getMeanValue, isBad, selectBefore, selectSince, sumFailures, sumSeconds, sumTotals } from '../timeline.ts';
-import { minFailures } from '../window.ts';
+import { minFailures, patience } from '../window.ts';
 import type { Period, Sample } from './round.ts';
 
 /** The requests of one period. */
@@ -96,10 +96,17 @@ function getLeftoverShare(timeline: readonly Measurement[], { usualShare, tolera
   const fault = selectFailure(selectBefore(timeline));
   if (sumFailures(fault.filter(isBad)) < minFailures) return toleratedShare;
   // A failure that hovers around the limit must not end each time that it dips below.
-  const limit = timeline.at(-1)?.is === 'bad' ? (usualShare + toleratedShare) / 2 : toleratedShare;
+  const limit = mayHover(timeline, toleratedShare) ? (usualShare + toleratedShare) / 2 : toleratedShare;
   const leftover = maxLeftover.part * (getMeanValue(fault) ?? 1);
   if (usualShare === 0) return Math.min(limit, maxLeftover.share, leftover);
   return Math.min(limit, Math.max(leftover, getToleratedShare(usualShare, maxLeftover.share)));
+}
+
+/** Whether requests have just failed, or have recently been a little above the limit although the fix had run. */
+function mayHover(timeline: readonly Measurement[], limit: number): boolean {
+  const last = timeline.at(-1);
+  const recent = selectSince(timeline, Math.max(0, (last?.to ?? 0) - patience.lingering));
+  return last?.is === 'bad' || recent.some(({ is, value = 1 }) => is === 'bad' && value < 2 * limit);
 }
 
 /**

@@ -1,5 +1,4 @@
 // Measures the requests to AWS resources by the roles of their CloudWatch metrics.
-import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
 import type { SignalRole } from '../../../../../contracts/aws/resource-types/resource-type.ts';
@@ -195,26 +194,14 @@ function measureSilence(
   return isOverdue || timeline.length === 0 ? [{ ...unread, is: 'good', total: 0 }] : [];
 }
 
-/**
- * Returns the share of failures in a typical minute. The mean is too high after an earlier outage, and the median is
- * too high if a minute has so few requests that one failure exceeds the true share.
- */
-function getTypicalShare(minutes: readonly RequestCount[]): number | undefined {
-  const median = getMedianShare(minutes);
-  const mean = sum(minutes.map(({ failed }) => failed)) / sum(minutes.map(({ total }) => total));
-  return median === undefined ? undefined : Math.min(median, mean);
-}
-
-const getMedianShare = (minutes: readonly RequestCount[]): number | undefined =>
-  getMedian(minutes.map(({ failed, total }) => failed / total));
-
 function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State, 'timeoutSeconds'> {
+  const getShare = (minutes: readonly RequestCount[]) => getMedian(minutes.map(({ failed, total }) => failed / total));
   const earlier = counts.filter(({ to }) => to <= brokenAt);
-  const usual = getTypicalShare(earlier);
+  const usual = getShare(earlier);
   const usualRate = usual === undefined ? 0 : Math.min(...earlier.map(({ total }) => total)) / periodSeconds;
   const usualShare = usual === undefined || usual > maxUsualShare ? 0 : usual;
   const normal = tolerance.factor * usualShare;
-  const excess = (getMedianShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
+  const excess = (getShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
   // A failure can be within the tolerance, as throttled writes are in a table that mostly serves reads.
   const margin = excess > 0 ? Math.min(tolerance.share, excess / 2) : tolerance.share;
   return { usualShare, usualRate, toleratedShare: normal + margin, wasActive: usual !== undefined };
