@@ -106,7 +106,10 @@ function getLeftoverShare(timeline: readonly Measurement[], { usualShare, tolera
 function mayHover(timeline: readonly Measurement[], limit: number): boolean {
   const last = timeline.at(-1);
   const recent = selectSince(timeline, Math.max(0, (last?.to ?? 0) - patience.lingering));
-  return last?.is === 'bad' || recent.some(({ is, value = 1 }) => is === 'bad' && value < 2 * limit);
+  // Neither stray failures nor those below the limit count, or the usual ones would keep the limit low forever.
+  const isJustAbove = ({ value = 0, total = 0 }: Measurement) =>
+    value > limit && value < 2 * limit && Math.round(value * total) >= minFailures;
+  return last?.is === 'bad' || recent.filter(isBad).some(isJustAbove);
 }
 
 /**
