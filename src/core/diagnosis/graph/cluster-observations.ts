@@ -107,7 +107,7 @@ export function observeScaling(
   onset: Onset,
   failingSince = onset.latest,
 ): Observation[] {
-  const start = failingSince < onset.latest ? failingSince : onset.latest;
+  const [start = failingSince] = [failingSince, onset.latest].sort();
   const isAtOnset = (at: Instant) => isSinceOnset(at, onset) && at <= addSeconds(start, scalingSeconds);
   return listAutoscalers(cluster, resource).flatMap(({ metadata }): Observation[] => {
     const step = listKnownEvents(cluster, { kind: 'HorizontalPodAutoscaler', metadata })
