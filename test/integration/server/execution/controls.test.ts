@@ -418,13 +418,17 @@ test('a change that is only context is planned on request, in place of the pendi
   const server = await start(withHistory, 'config');
   const first = await server.pending();
   const { controls = [], overview } = await server.details();
-  expect(controls).toMatchObject([{ type: 'plan' }]);
+  expect(controls).toMatchObject([
+    { type: 'plan', title: expect.stringContaining('Roll checkout back') },
+    { type: 'plan', title: expect.stringContaining('Undo the release') },
+  ]);
+  const undo = { id: controls[1]?.id };
   expectProblem(await server.ask('plan', { params: {} }), 400, 'InvalidInput');
   expectProblem(await server.ask('plan', { id: 'unknown' }), 409, 'Conflict');
-  expect((await server.ask('plan', { id: controls[0]?.id })).status).toBe(202);
+  expect((await server.ask('plan', undo)).status).toBe(202);
   await server.pending();
   expect((await server.details()).overview.why).toBe(overview.why);
-  expectProblem(await server.ask('plan'), 409, 'Conflict');
+  expectProblem(await server.ask('plan', undo), 409, 'Conflict');
   expect((await server.details()).proposals.find(({ id }) => id === first.proposal)?.status).toBe('withdrawn');
   const readCheckout = async () =>
     JSON.stringify((await server.read({ ...deployment, namespace: 'shop-config', name: 'checkout' }))?.spec);
