@@ -118,8 +118,11 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
     return ApprovalDetails.parse(await read(`approvals/${code}`));
   };
   const first = await startOutage();
-  const body = { action: 'workload.roll-back', planHash: first.planHash };
-  await server.send('POST', `/api/v1/approvals/${first.name}/alternative`, { as: 'ada', body });
+  const { controls = [] } = IncidentDetails.parse(await read(`incidents/${first.incident}`));
+  const body = { type: 'plan', id: controls.find(({ title }) => title.startsWith('Roll checkout back'))?.id };
+  server.advance(1);
+  const response = await server.send('POST', `/api/v1/proposals/incidents/${first.incident}`, { as: 'ada', body });
+  expect(response.status).toBe(202);
   server.advance(1);
   await server.until('the recovery', async () => {
     const next = await findPendingApproval(server);
@@ -143,7 +146,7 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
 
   const second = await startOutage();
   expect(second.plan).toMatchObject({ action: { id: 'change.revert' }, confidence: first.plan.confidence });
-  expect(second.alternatives[0]?.confidence).toBeLessThanOrEqual(first.alternatives[0]?.confidence ?? 0);
+  expect(second.alternatives).toEqual([]);
 });
 
 test('the fix for the leak is rolled back and its alerts keep firing', async () => {
