@@ -1,5 +1,6 @@
 // Measures requests as a metrics source counts them. Counts of a short period do not lag as a rate over minutes does.
 import pMap from 'p-map';
+import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
@@ -78,7 +79,9 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     // After the fix, a long period without failures may have a hole from the time that its source was down.
     const isUniform = whole.total === 0 || (whole.failed === 0 && period.from < 0);
     const parts = splitPeriod(period, Math.max(partSeconds, step));
-    const counts = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
+    const read = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
+    // After the fix, the requests of a hole must not count as observed.
+    const counts = period.from < 0 ? scaleToWhole(read, whole) : read;
     // The source answers again, so the time that it has yet to publish is no longer unknown.
     const others = [...selectBefore(measurements, period.from), ...selectSince(measurements, wanted.to)];
     return addMeasurements(others, measureRequests(measurements, counts, { ...norm, silence }));
@@ -105,6 +108,16 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     { id, name, resource: object, kind: 'requests', relation, ...timing, pauseSeconds, state },
     measurements,
   );
+}
+
+/** Makes parts add up to their whole. Each count is an estimate that can be off by a request, which matters among few. */
+function scaleToWhole(parts: readonly RequestCount[], whole: RequestCount): RequestCount[] {
+  const [total, failed] = [sum(parts.map((part) => part.total)), sum(parts.map((part) => part.failed))];
+  return parts.map((part) => {
+    const scaledTotal = part.total && (part.total * whole.total) / total;
+    const scaledFailed = part.failed && (part.failed * whole.failed) / failed;
+    return { ...part, total: scaledTotal, failed: Math.min(scaledTotal, scaledFailed) };
+  });
 }
 
 /** Selects the part of a period that has been published, unless there cannot be two samples since the fix took effect. */

@@ -99,7 +99,7 @@ function measureCount(timeline: readonly Measurement[], { failed, ...count }: Re
   const toleratedShare = count.from < 0 ? norm.toleratedShare : getLeftoverShare(timeline, norm);
   if (good.value <= toleratedShare) return good;
   const sameSide = count.from < 0 ? timeline : selectSince(timeline, 0);
-  if (isUsualFailure([...sameSide, good], norm)) return good;
+  if (areUsualFailures([...sameSide, good], Math.min(toleratedShare, 2 * norm.usualShare))) return good;
   const isBeyondChance = failed >= getMaxUsualFailures(count.total, norm.usualShare) + minFailures;
   const recent = [...selectSince(sameSide, count.to - contextSeconds), good];
   // A usual failure must not weigh more because it is among the first requests that were measured.
@@ -142,16 +142,16 @@ function mayHover(timeline: readonly Measurement[], limit: number): boolean {
 }
 
 /**
- * Whether the latest failure is the only one among so many requests that the usual share explains it. With
- * little traffic, a minute has too few requests to show that.
+ * Whether the latest failures are strays among so many requests that their share is at most `maxShare`. With little
+ * traffic, a minute has too few requests to show that.
  */
-function isUsualFailure(timeline: readonly Measurement[], { usualShare }: Norm): boolean {
+function areUsualFailures(timeline: readonly Measurement[], maxShare: number): boolean {
   let [requests, failures] = [0, 0];
   for (const { total = 0, value = 0 } of timeline.toReversed()) {
     requests += total;
     failures += total * value;
-    if (Math.round(failures) > 1) return false;
-    if (Math.round(requests * usualShare) >= 1) return true;
+    if (Math.round(failures) >= minFailures) return false;
+    if (Math.max(1, Math.round(failures)) <= maxShare * requests) return true;
   }
   return false;
 }
