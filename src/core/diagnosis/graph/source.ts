@@ -57,8 +57,8 @@ export function findSource(start: Component, { isAlerting = false } = {}): Edge[
 }
 
 /**
- * Lists the ways to the other faults that the errors along a path name. A caller can have two failing dependencies, and
- * each needs its own fix.
+ * Lists the ways to the other faults along a path. A caller can have two failing dependencies, or a faulty release and
+ * a failing dependency, and each needs its own fix.
  *
  * @param edges - The way from the start to its source.
  */
@@ -66,14 +66,25 @@ export function findOtherSources(start: Component, edges: readonly Edge[]): Edge
   const members = [start, ...edges.map(({ to }) => to)];
   const isIndependent = ({ to }: Edge) =>
     !listReachable([to], 'calls', 'feeds', 'needs').some((item) => members.includes(item));
-  return members.slice(0, -1).flatMap((from, index) => {
-    const named = listMainErrors(from).flatMap(({ callee }) => (callee?.isAssumed ? [] : (callee?.component ?? [])));
-    return [...new Set(named)]
-      .filter(isCertainlyFailing)
-      .map((to): Edge => ({ to, type: 'calls', basis: 'error' }))
+  return members.flatMap((from, index) =>
+    (index < edges.length ? listNamedFailures(from) : listLeadsOfOlderPods(from))
       .filter(isIndependent)
-      .map((edge) => [...edges.slice(0, index), edge, ...findSource(edge.to)]);
-  });
+      .map((edge) => [...edges.slice(0, index), edge, ...findSource(edge.to)]),
+  );
+}
+
+/** Lists the failing dependencies that the errors of a component name. */
+function listNamedFailures(from: Component): Edge[] {
+  const named = listMainErrors(from).flatMap(({ callee }) => (callee?.isAssumed ? [] : (callee?.component ?? [])));
+  return [...new Set(named)].filter(isCertainlyFailing).map((to) => ({ to, type: 'calls', basis: 'error' }));
+}
+
+/** A cause in the new pods of a rollout does not explain why none of the older pods is ready. A dependency can. */
+function listLeadsOfOlderPods(source: Component): Edge[] {
+  const older = isWorkload(source) ? source.view.olderPods : [];
+  if (older.length === 0 || older.some(isReady) || !hasOwnCause(source)) return [];
+  const edges = source.edges.filter(({ basis, isRuledOut }) => basis === 'configuration' && !isRuledOut);
+  return passThrough(source, edges).filter((edge) => hasOwnCause(edge.to) && canAffect(source, edge));
 }
 
 const hasSymptom = ({ results }: Component): boolean => results.some(({ category }) => category !== 'unknown');
