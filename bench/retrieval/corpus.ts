@@ -36,7 +36,7 @@ export function loadQueries(): { text: string; answers: string[] }[] {
 export async function loadChunks(chunking = config.knowledge.chunking): Promise<Chunk[]> {
   const patterns = [
     'examples/knowledge/**/*.*',
-    'docs/guides/{approvals,aws-alarms,configure-policy,connect-alert-sources,self-host,verify-audit-log}.md',
+    'docs/guides/{approvals,aws-alarms,channels,configure-policy,connect-alert-sources,self-host,verify-audit-log}.md',
   ];
   const files = [
     ...globSync(patterns, { cwd: root })

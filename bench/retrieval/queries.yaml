@@ -170,6 +170,8 @@
 - answers: [guides/approvals]
   queries:
     - "how do I give a colleague permission to approve plans"
+- answers: [guides/channels]
+  queries:
     - "set up SMTP"
 - answers: [guides/configure-policy]
   queries:

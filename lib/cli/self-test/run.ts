@@ -136,7 +136,7 @@ async function runHop(hop: Hop, test: () => Promise<string>): Promise<HopResult>
     const hint =
       error instanceof MendgateError
         ? error.hint
-        : `A request with your own credentials failed. See ${locateDocs('docs/guides/monitoring.md')} for the permissions.`;
+        : `A request with your own credentials failed. See ${locateDocs('docs/guides/deploy-aws.md')} for the permissions.`;
     return { hop, status: 'failed', message, hint };
   }
 }
