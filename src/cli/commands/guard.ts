@@ -60,7 +60,7 @@ export function readGuardSettings(file: string | undefined): GuardSettings {
   if (file === undefined) return emptyGuardSettings;
   const parsed = GuardSettings.safeParse(tryParseJson(readInputText(file)));
   if (parsed.success) return parsed.data;
-  const example = 'Example: { "denylist": ["systemctl stop postgresql"] }';
+  const example = `Example: ${JSON.stringify({ ...emptyGuardSettings, denylist: ['systemctl stop postgresql'] })}`;
   throw new MendgateError(
     'InvalidInput',
     `${file} is not a valid JSON rules file: ${formatIssues(parsed.error)}`,
