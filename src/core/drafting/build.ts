@@ -5,18 +5,17 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
+import { type CheckedPage, type Omission, selectChecks, sessionObstacle } from './checks.ts';
 import { listCommands, type PageCommand } from './commands.ts';
-import { type Instruction, isSameCommand, type LlmProposal } from './llm.ts';
-import { buildStep, checkCommand, type DraftedStep, nameStep, referTo, toLiteral } from './steps.ts';
+import { type Instruction, type LlmProposal, normalizeCommand } from './llm.ts';
+import { referTo } from './placeholders.ts';
+import { buildStep, type DraftedStep, nameStep } from './steps.ts';
+import { toLiteral } from './text.ts';
 
 /** A runbook without its name, title and match conditions. No connection is set: the reviewer chooses it. */
 export type DraftBody = Omit<RunbookDefinition, 'name' | 'title' | 'match'>;
 
-/** A command that did not become a step. `before` is the ID of the step that follows it on the page. */
-type Omission = PageCommand & { reason: string; before?: string };
-
-/** With their passages, the steps and the omissions of a draft must fit in one stored item. */
-const maxPageChecks = 19;
+/** With their passages, the omissions and the steps of a draft must fit in one stored item. */
 const maxOmissions = 40;
 /** For prerequisites and for verification. */
 const maxChecks = 5;
@@ -27,57 +26,81 @@ export const getSourceId = ({ id, document }: Chunk): string =>
   `${normalizeLine(toLiteral(document.path), 150)}#${id.slice(-8)}`;
 
 const getSectionName = ({ title, document }: Chunk): string =>
-  normalizeLine(toLiteral(title.split(' > ').at(-1) || document.title), 80) || 'Introduction';
+  normalizeLine(
+    toLiteral(
+      title
+        .split(' > ')
+        .at(-1)
+        ?.replace(/ \{#[\w-]+\}$/, '') || document.title,
+    ),
+    80,
+  ) || 'Introduction';
 
 /**
- * Drafts a page without an LLM. Its read-only commands become steps, and the others are listed for the reviewer to select.
- * Returns undefined if the page has no commands.
+ * Drafts a page without an LLM. The read-only commands that could run as written become steps, and the others are listed
+ * for the reviewer to select. Returns undefined if there is no such step.
  */
 export function buildFromPage(chunks: readonly Chunk[], guard: CommandGuard): DraftBody | undefined {
-  const { commands, isComplete } = listCommands(chunks);
-  if (commands[0] === undefined) return undefined;
-  const checks: DraftedStep[] = [];
-  const omissions: Omission[] = [];
-  for (const { command, chunk } of commands) {
-    const id = `check${checks.length + 1}`;
-    const { verdict, reason } = checkCommand(command, guard);
-    const name = nameStep(getSectionName(chunk), command);
-    const check = verdict === 'allow' ? buildStep({ name, command, sources: [getSourceId(chunk)] }, guard) : undefined;
-    if (check?.command && checks.length < maxPageChecks) checks.push({ ...check, step: { id, ...check.step } });
-    else if (check === undefined) omissions.push({ command, chunk, reason, before: id });
-    else omissions.push({ command, chunk, reason: check.command ? 'too many checks' : 'cannot be copied', before: id });
-  }
-  const steps = [...checks.map(({ step }) => step), continueByHand(commands[0].chunk)];
+  const { commands, isComplete } = listCommands(chunks, guard);
+  const page = selectChecks(commands, guard);
+  const { checks, omissions } = page;
+  // A step that only computes a variable tells the reader nothing.
+  const first = checks.find(({ fields }) => fields.outputs === undefined);
+  if (first === undefined) return undefined;
+  const steps = [
+    ...checks.map(({ id, code, chunk, fields }) => ({
+      id,
+      name: nameStep(getSectionName(chunk), code),
+      ...fields,
+      sources: [getSourceId(chunk)],
+    })),
+    continueByHand(first.chunk),
+  ];
+  const notes = [
+    describeConnection(page),
+    ...(isComplete ? [] : ['The page is too long to list all of its commands.']),
+  ];
   return {
     risk: 'medium',
     parameters: mergeParameters(checks),
     prerequisites: [],
     steps,
     verification: [],
-    ...listOmissions(omissions, steps, isComplete ? [] : ['The page is too long to list all of its commands.']),
+    ...listOmissions(omissions, steps, notes),
   };
 }
 
-/** Drafts what a model proposed from a page. The commands of the page that it did not use are listed for the reviewer. */
+function describeConnection({ place }: CheckedPage): string {
+  if (place === 'database') return 'Set connection to the database that the page is about.';
+  if (place === 'host') return 'Set connection to the host that the page is about.';
+  return "Set connection to a host that can run these commands against the alert's cluster.";
+}
+
+/**
+ * Drafts what a model proposed from a page. The commands of the page that it did not use are listed for the reviewer.
+ * Returns undefined if none of the proposed steps has a command that could run.
+ */
 export function buildFromProposal(
   { instructions, isPartial }: LlmProposal,
   chunks: readonly Chunk[],
   guard: CommandGuard,
-): DraftBody {
+): DraftBody | undefined {
+  const { commands } = listCommands(chunks, guard);
   const drafted = instructions
     .filter(({ chunk }) => chunks.includes(chunk))
-    .map((instruction) => ({ instruction, ...buildInstructionStep(instruction, guard) }));
+    .map((instruction) => ({ instruction, ...buildInstructionStep(instruction, commands, guard) }));
   const {
     prerequisite = [],
     step = [],
     verification = [],
     rollback = [],
   } = Object.groupBy(drafted, ({ instruction }) => instruction.phase);
-  const selectChecks = (items: typeof drafted) =>
+  const keepChecks = (items: typeof drafted) =>
     items.filter((item) => item.command && !item.step.checkpoint).slice(0, maxChecks);
-  const before = selectChecks(prerequisite);
-  const after = selectChecks(verification);
+  const before = keepChecks(prerequisite);
+  const after = keepChecks(verification);
   const main = [...prerequisite, ...step, ...verification].filter((item) => ![...before, ...after].includes(item));
+  if (!main.some((item) => item.command)) return undefined;
   // With several changes, only the reviewer can tell which of them a rollback command undoes.
   const changes = main.filter((item) => item.step.checkpoint || (item.instruction.command && !item.command));
   const isReversible = changes.length === 1 && changes[0]?.command && rollback.length === 1 && rollback[0]?.command;
@@ -92,13 +115,13 @@ export function buildFromProposal(
   const omissions: Omission[] = [
     ...unused.flatMap(({ command, chunk }) => {
       const reason = chunks.includes(chunk)
-        ? 'a rollback that could not be assigned to one step'
-        : 'from another source';
-      return command === undefined ? [] : { command, chunk, reason };
+        ? 'It is a rollback that could not be assigned to one step.'
+        : 'It is from another source.';
+      return command === undefined ? [] : { code: command, chunk, reason };
     }),
-    ...listCommands(chunks)
-      .commands.filter(({ command }) => !instructions.some((item) => isSameCommand(item.command ?? '', command)))
-      .map((item) => ({ ...item, reason: 'not proposed by the LLM' })),
+    ...commands
+      .filter((command) => !instructions.some((instruction) => isPartOf(command, instruction)))
+      .map((command) => ({ ...command, reason: 'The LLM did not propose it.' })),
   ];
   const notes = rollback.filter((item) => !item.instruction.command).map((item) => `To undo: ${item.instruction.text}`);
   return {
@@ -112,13 +135,28 @@ export function buildFromProposal(
 }
 
 /** The first sentence names the step. The others, such as a condition or a warning, are shown at its checkpoint. */
-function buildInstructionStep({ text, command, chunk }: Instruction, guard: CommandGuard): DraftedStep {
+function buildInstructionStep(
+  instruction: Instruction,
+  commands: readonly PageCommand[],
+  guard: CommandGuard,
+): DraftedStep {
+  const { text, command, chunk } = instruction;
   const name = normalizeLine(toLiteral(text).split(/\.(?:\s|$)/)[0] ?? '', 100) || getSectionName(chunk);
-  return buildStep({ name, text, command, sources: [getSourceId(chunk)] }, guard);
+  const isInSession = commands.some((item) => item.isInSession && isPartOf(item, instruction));
+  const obstacle = isInSession ? sessionObstacle : undefined;
+  return buildStep({ name, text, command, obstacle, sources: [getSourceId(chunk)] }, guard);
 }
 
-const mergeParameters = (steps: readonly DraftedStep[]): DraftBody['parameters'] =>
-  Object.fromEntries(steps.flatMap(({ parameters }) => Object.entries(parameters)));
+/** An instruction has a whole code block, which can consist of several commands. */
+const isPartOf = ({ written }: PageCommand, { command = '' }: Instruction): boolean =>
+  `\n${normalizeCommand(command)}\n`.includes(`\n${normalizeCommand(written)}\n`);
+
+function mergeParameters(steps: readonly Pick<DraftedStep, 'parameters'>[]): DraftBody['parameters'] {
+  const merged = new Map<string, DraftBody['parameters'][string]>();
+  for (const [name, parameter] of steps.flatMap(({ parameters }) => Object.entries(parameters)))
+    merged.set(name, { ...merged.get(name), ...parameter });
+  return Object.fromEntries(merged);
+}
 
 /** Keeps a part of a procedure from passing for all of it. */
 const continueByHand = (chunk: Chunk): RunbookStep => ({
@@ -138,8 +176,8 @@ function listOmissions(
     ...notes,
     ...(length > maxOmissions ? [`Only ${maxOmissions} of ${length} commands are listed.`] : []),
   ];
-  const leftOut = omissions.slice(0, maxOmissions).map(({ command, chunk, reason, before }) => ({
-    text: toLiteral(command),
+  const leftOut = omissions.slice(0, maxOmissions).map(({ code, chunk, reason, before }) => ({
+    text: toLiteral(code),
     heading: getSectionName(chunk),
     reason: normalizeLine(toLiteral(reason), 200),
     sources: [getSourceId(chunk)],

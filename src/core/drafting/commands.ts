@@ -1,76 +1,121 @@
-// Finds the commands of a page by its Markdown structure. The words around them are not interpreted.
+// Reads a page as its reader would: it tells commands from output and prose, and follows variables and opened shells.
 
-import { Lexer, type Token, type Tokens } from 'marked';
+import type { Assignment } from 'unbash';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
-import { joinSections } from '../knowledge/page.ts';
-import { isSql, omitComments } from './steps.ts';
+import type { CommandGuard } from '../policy/command-guard/guard.ts';
+import { secretName } from '../policy/command-guard/rules/credentials.ts';
+import { type CodeBlock, listCodeBlocks } from './blocks.ts';
+import { opensSession, readsState, usesCluster } from './programs.ts';
+import { type PreparedCommand, prepareCommand } from './runnable.ts';
+import { applyEdits, getText, isSql, listFreeVariables, parseCode, splitStatements, unquote } from './syntax.ts';
 
-/** A code block or an inline command, with the passage that has it. */
+/** One command of a page, with the passage that has it. */
 export interface PageCommand {
-  command: string;
+  /** The command as it is on the page. */
+  written: string;
+  /** The command with the values that the page has assigned to its variables. */
+  code: string;
   chunk: Chunk;
+  /** The variable in which the page stores its output. */
+  variable?: string | undefined;
+  /** Whether the page may run it in a shell or through a tunnel that an earlier command opened. */
+  isInSession: boolean;
 }
 
-/** The commands of a page, in order. `isComplete` is false if a part was too large or nested too deeply to be read. */
-interface PageCommands {
-  commands: PageCommand[];
-  isComplete: boolean;
-}
+/** Bounds the work for a page. Each is parsed and checked several times. */
+const maxStatements = 400;
 
-const commandLanguages = /^(|sh|bash|zsh|shell|console|shell-session|terminal|sql|psql|pgsql|mysql|postgres(ql)?)$/i;
-/** Twice what a runbook can hold. The Markdown parser takes up to 10 microseconds per character. */
-const maxDocumentLength = 65_536;
-const maxCommands = 200;
-/** Some patterns take time quadratic in the length of a block. */
-const maxBlockLength = 8000;
-/** The parser reads nested quotes and lists recursively. */
-const deepNesting = /^[ \t]{0,80}(?:(?:>|[-+*][ \t]|\d{1,9}[.)][ \t])[ \t]{0,8}){20}/m;
-
-/** Lists the shell commands and SQL statements in consecutive chunks of a page, once per section. */
-export function listCommands(chunks: readonly Chunk[]): PageCommands {
+/** Lists the commands in consecutive chunks of a page, in order. `isComplete` is false if a part was not read. */
+export function listCommands(
+  chunks: readonly Chunk[],
+  guard: CommandGuard,
+): { commands: PageCommand[]; isComplete: boolean } {
+  const { blocks, isComplete } = listCodeBlocks(chunks);
   const commands: PageCommand[] = [];
-  let remaining = maxDocumentLength;
-  let isComplete = true;
-  for (const section of joinSections(chunks)) {
-    remaining -= section.text.length;
-    const blocks = remaining < 0 || deepNesting.test(section.text) ? undefined : readBlocks(section.text);
-    const readable = blocks?.filter(({ raw }) => raw.length <= maxBlockLength) ?? [];
-    isComplete &&= readable.length === blocks?.length;
-    for (const command of new Set(readable.flatMap(readCommands))) {
-      if (commands.length === maxCommands) return { commands, isComplete: false };
-      const start = command.split('\n')[0]?.slice(0, 60) ?? '';
-      const chunk = section.chunks.find(({ text }) => text.includes(start)) ?? (section.chunks[0] as Chunk);
-      commands.push({ command, chunk });
+  const values = new Map<string, string>();
+  let hasSession = false;
+  let remaining = maxStatements;
+  for (const block of blocks) {
+    let isInOutput = false;
+    for (const written of isSql(block.code) ? [block.code] : splitStatements(block.code)) {
+      if (remaining-- === 0) return { commands, isComplete: false };
+      const { code, variable, value } = readStatement(written, values);
+      if (variable !== undefined) values.delete(variable);
+      if (variable !== undefined && value !== undefined) values.set(variable, value);
+      if (code === undefined) continue;
+      const prepared = prepareCommand(code, guard);
+      isInOutput = !isCommand(prepared, block.marking, isInOutput);
+      if (isInOutput) continue;
+      const { calls, command, guard: result } = prepared;
+      const isInSession = hasSession && command.run !== undefined && !calls.some(usesCluster);
+      hasSession ||= result.verdict !== 'allow' && calls.some(opensSession);
+      if (isWorthListing(prepared, block.marking))
+        commands.push({ written, code, chunk: findPassage(block, written), variable, isInSession });
     }
   }
   return { commands, isComplete };
 }
 
-const readBlocks = (markdown: string): Token[] => flatten(new Lexer().blockTokens(markdown));
-
-function flatten(tokens: readonly Token[]): Token[] {
-  return tokens.flatMap((token) => {
-    if (token.type === 'list') return (token as Tokens.List).items.flatMap((item) => flatten(item.tokens));
-    return token.type === 'blockquote' ? flatten((token as Tokens.Blockquote).tokens) : [token];
-  });
+/** A builtin such as `exit` does nothing in a step, and inline code such as `kubectl exec` only names a subcommand. */
+function isWorthListing({ command, calls, guard, obstacle }: PreparedCommand, marking: CodeBlock['marking']): boolean {
+  if (command.run === undefined || guard.verdict === 'refuse') return true;
+  if (marking === 'inline' && obstacle !== undefined && /^[a-z]+ [a-z-]+$/i.test(command.run)) return false;
+  return guard.verdict === 'review' || calls.some(readsState);
 }
 
-const looksLikeCommand = (code: string) => isSql(code) || /^[a-z./][\w./-]* +[^\s=]/.test(code);
+function findPassage({ chunks }: CodeBlock, statement: string): Chunk {
+  const start = statement.split('\n')[0]?.slice(0, 60) ?? '';
+  return chunks.find(({ text }) => text.includes(start)) ?? (chunks[0] as Chunk);
+}
 
-function readCommands(block: Token): string[] {
-  if (block.type !== 'code')
-    return (
-      block.raw
-        .split('`')
-        .filter((part, index) => index % 2 === 1 && looksLikeCommand(part))
-        // In Markdown, a line break in inline code is a space.
-        .map((part) => part.replace(/\s*\n\s*/g, ' ').trim())
-    );
-  const { text, lang = '' } = block as Tokens.Code;
-  const language = lang.split(/[\s{]/)[0] ?? '';
-  // In a terminal transcript, lines without a prompt are output.
-  const prompted = text.match(/(?<=^ {0,8}\$ )(?:.*\\ *\n)*.*/gm);
-  const command = (prompted?.join('\n') ?? text).trim();
-  const isScript = prompted !== null || /sh$|sql$/i.test(language) || looksLikeCommand(omitComments(command));
-  return commandLanguages.test(language) && isScript && omitComments(command) !== '' ? [command] : [];
+/** Returns the command of a statement. An assignment has a `variable`, and a fixed `value` or the command that prints it. */
+function readStatement(
+  written: string,
+  values: ReadonlyMap<string, string>,
+): { code?: string; variable?: string; value?: string } {
+  if (isSql(written)) return { code: written };
+  const uses = listFreeVariables(written);
+  const code = applyEdits(
+    written,
+    uses.map((use) => ({ ...use, text: values.get(use.name) ?? getText(written, use) })),
+  );
+  const assignment = findAssignment(code);
+  if (assignment === undefined) return { code };
+  const variable = assignment.name;
+  const value = unquote(getText(code, assignment.value));
+  const [, command] = /^\$\((.*)\)$/s.exec(value) ?? /^`(.*)`$/s.exec(value) ?? [];
+  if (command !== undefined) return { code: command.trim(), variable };
+  // Any other value could change how the shell splits the commands that use it.
+  const isOneWord = value.length <= 200 && /^(<[^<>]+>|\{\{[^{}]+\}\}|[\w./:=@,-])+$/.test(value);
+  return isOneWord && !secretName.test(variable) ? { variable, value } : { variable };
+}
+
+/** Finds the assignment of `NAME=value` or `export NAME=value`. */
+function findAssignment(code: string): Assignment | undefined {
+  const command = parseCode(code).commands[0]?.command;
+  if (command?.type !== 'Command') return undefined;
+  const parts = command.name === undefined ? command.prefix : command.name.value === 'export' ? command.args : [];
+  return parts.length === 1 && parts[0]?.type === 'Assignment' ? parts[0] : undefined;
+}
+
+/**
+ * Output and prose are often valid shell syntax, and can start with the name of a program, as "host unreachable" does.
+ * The less the page marks a text as a command, the more the text itself must show that it is one.
+ */
+function isCommand(
+  { command, calls: [call], guard }: PreparedCommand,
+  marking: CodeBlock['marking'],
+  followsOutput: boolean,
+): boolean {
+  if (command.sql !== undefined) return marking === 'sql' || marking === 'block' || guard.rule !== 'syntax';
+  if (marking === 'prompt') return true;
+  if (call === undefined || marking === 'sql' || !/^[a-z][\w.-]*$/.test(call.name)) return false;
+  const text = command.run ?? '';
+  const hasOption = /^\S+( [^\s:=]+)* --?[a-z]/i.test(text);
+  const startsScript = marking === 'shell' && !followsOutput;
+  if (!call.isKnown)
+    return /^\.?\//.test(text) ? (startsScript && /^\.| |\.sh$/.test(text)) || hasOption : hasOption && !followsOutput;
+  if (startsScript || (marking === 'block' && text === call.name)) return true;
+  if (call.hasSubcommands && call.operands.length > 0) return true;
+  return hasOption || call.runsCode || /[/|]|\$\{\{|\w\.\w/.test(text);
 }

@@ -7,7 +7,7 @@ import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { loadModelGuard, refusedCommand, toShownCommand } from '../llm/commands.ts';
 import { buildIdSchema } from '../llm/structured-output.ts';
 import { toConfiguration } from '../llm/unknown-names.ts';
-import { listCommands, type PageCommand } from './commands.ts';
+import { type CodeBlock, listCodeBlocks } from './blocks.ts';
 import { getTerms, measureAgreement } from './similarity.ts';
 import type { Problem, Topic } from './topics.ts';
 
@@ -39,10 +39,9 @@ const maxInstructions = 25;
 const collapse = (text: string) => text.replace(/\s+/g, ' ').trim();
 const trimLines = (text: string) => text.split('\n').map(collapse).join('\n').trim();
 const omitPrompts = (command: string) => command.replace(/^\$ /gm, '');
-const normalizeCommand = (command: string) => trimLines(command).replace(/;$/, '');
 
-/** Whether two commands differ only in spaces and a final semicolon. */
-export const isSameCommand = (a: string, b: string): boolean => normalizeCommand(a) === normalizeCommand(b);
+/** Removes the spaces and the final semicolon in which two copies of a command can differ. */
+export const normalizeCommand = (command: string): string => trimLines(command).replace(/;$/, '');
 
 const commandStart = /(^|[\n`]|[$:] |\b(run|ran|with) )$/i;
 const commandEnd = /^(;?(`|\n[`~\n$]|$)|;\n|\.(\s|$))/;
@@ -51,8 +50,8 @@ const commandEnd = /^(;?(`|\n[`~\n$]|$)|;\n|\.(\s|$))/;
  * Whether a section has the whole command. A part of a command, such as an UPDATE without its WHERE clause, does
  * something else. Tickets and chats also have commands without Markdown.
  */
-function hasCommand({ text, commands }: { text: string; commands: PageCommand[] }, command: string): boolean {
-  if (commands.some((item) => isSameCommand(item.command, omitPrompts(command)))) return true;
+function hasCommand({ text, blocks }: { text: string; blocks: CodeBlock[] }, command: string): boolean {
+  if (blocks.some(({ code }) => normalizeCommand(code) === normalizeCommand(omitPrompts(command)))) return true;
   const parts = trimLines(text).split(normalizeCommand(command));
   return parts.slice(1).some((following, index) => commandStart.test(parts[index] ?? '') && commandEnd.test(following));
 }
@@ -62,7 +61,7 @@ function buildSchema(passages: ReadonlyMap<string, Chunk>, topics: readonly Topi
   const sections = topics
     .flatMap(({ chunks }) => joinSections(chunks))
     .filter(({ chunks }) => [...passages.values()].some((passage) => chunks.includes(passage)))
-    .map((section) => ({ ...section, ...listCommands(section.chunks) }));
+    .map((section) => ({ ...section, ...listCodeBlocks(section.chunks) }));
   const instruction = z
     .strictObject({
       source: buildIdSchema([...passages.keys()], 'source'),

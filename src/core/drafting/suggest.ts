@@ -37,7 +37,7 @@ import { buildFromPage, buildFromPlan, buildFromProposal, type DraftBody, getSou
 import { findPauseReason, pendingResult } from './jobs.ts';
 import { requestInstructions } from './llm.ts';
 import { findSimilarRunbook, namesAlert, toAlertPattern } from './similarity.ts';
-import { toLiteral } from './steps.ts';
+import { toLiteral } from './text.ts';
 import { findTopics, isRecord, type Problem, type Topic } from './topics.ts';
 
 type DraftPorts = SearchPorts & LlmPorts;
@@ -195,7 +195,11 @@ async function draftFromTopics(
   const guard = await loadCommandGuard((await ports.settings.read(incident.tenant, 'guard')).value);
   const topic = written?.topic ?? best;
   const body = written ? buildFromProposal(written, topic.chunks, guard) : buildFromPage(topic.chunks, guard);
-  if (body === undefined) return { kind: 'none', reason: explainNoSteps(topic, 'has no commands to draft from') };
+  if (body === undefined)
+    return {
+      kind: 'none',
+      reason: explainNoSteps(topic, 'has no command that could run as a step, so there is no draft'),
+    };
   const { prerequisites, steps, verification, leftOut = [] } = body;
   const cited = [
     ...prerequisites,
@@ -228,8 +232,10 @@ async function draftFromTopics(
   };
 }
 
-const explainNoSteps = ({ title }: Topic, reason: string): string =>
-  `"${normalizeLine(toLiteral(title), 200)}" ${reason}. Read it and choose what to do.`;
+function explainNoSteps({ title, chunks }: Topic, reason: string): string {
+  const quote = (text = '') => normalizeLine(toLiteral(text), 150);
+  return `"${quote(title)}" ${reason}. Read ${quote(chunks[0]?.document.path)} and choose what to do.`;
+}
 
 function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: string | undefined): Draft | undefined {
   const recovered = remediations

@@ -3,32 +3,39 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
+import { stringify } from 'yaml';
 import { buildFromPage } from '../../../src/core/drafting/build.ts';
 import { parseMarkdown } from '../../../src/core/knowledge/formats/pages.ts';
+import { parseRunbook } from '../../../src/core/planning/runbooks/parse.ts';
 import { loadCommandGuard } from '../../../src/core/policy/command-guard/guard.ts';
 
 const [directory = ''] = new Command('npm run score -- drafts')
-  .description('Prints the draft of each Markdown document, to be read against the document.')
+  .description('Prints the whole draft of each Markdown document, to be read against the document.')
   .argument('<directory>', 'a directory of Markdown documents')
   .parse().args;
-const guard = await loadCommandGuard(JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8')));
-const line = (text: string) => text.replace(/\s+/g, ' ').slice(0, 140);
-const totals = { pages: 0, drafts: 0, checks: 0, leftOut: 0 };
+const settings = JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8'));
+const totals = { pages: 0, drafts: 0, checks: 0, leftOut: 0, invalid: 0 };
 for (const path of globSync('**/*.md', { cwd: directory }).sort()) {
   const { sections, kind: _kind, ...fields } = parseMarkdown(path, readFileSync(join(directory, path), 'utf8'));
   const document = { ...fields, id: path };
   const chunks = sections
     .filter(({ text }) => text.trim() !== '')
     .map((section, position) => ({ ...section, id: String(position), document, position }));
+  const guard = await loadCommandGuard(settings);
   const draft = buildFromPage(chunks, guard);
-  const checks = draft?.steps.flatMap(({ run, sql }) => run ?? sql ?? []) ?? [];
-  const leftOut = draft?.leftOut ?? [];
   totals.pages++;
-  totals.drafts += Number(draft !== undefined);
-  totals.checks += checks.length;
-  totals.leftOut += leftOut.length;
-  console.log(`\n${path}`);
-  for (const command of checks) console.log(`  check $ ${line(command)}`);
-  for (const { text, heading, reason } of leftOut) console.log(`  left out [${heading}] (${reason}) ${line(text)}`);
+  console.log(`\n=== ${path}${draft === undefined ? ': no draft' : ''}`);
+  if (draft === undefined) continue;
+  console.log(stringify(draft, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd());
+  // Once the reviewer has chosen a connection, the draft must pass the checks of an activation.
+  const { problems } = parseRunbook(
+    stringify({ name: 'draft', title: 'Draft', connection: 'chosen', ...draft }),
+    guard,
+  );
+  for (const problem of problems) console.log(`# ${problem.severity}: ${problem.path}: ${problem.message}`);
+  totals.drafts++;
+  totals.checks += draft.steps.filter(({ manual }) => manual === undefined).length;
+  totals.leftOut += draft.leftOut?.length ?? 0;
+  totals.invalid += Number(problems.length > 0);
 }
 console.log(totals);

@@ -32,15 +32,15 @@ const hiddenCharacter = /[^\P{Cc}\t\n\r]|\r(?!\n)|\p{Cf}/u;
 export async function createChecker(
   settings: GuardSettings,
   sqlBudget: SqlBudget,
-): Promise<(request: GuardRequest) => GuardResult> {
+): Promise<(request: GuardRequest, onCall?: NestedChecks['onCall']) => GuardResult> {
   await loadSqlParser();
   const checkProgram = createProgramChecker(settings);
 
-  return ({ command, shell }) => {
+  return ({ command, shell }, onCall) => {
     if (command.length > maxLength) return tooComplex;
     if (command.trim() === '') return review('syntax', 'The command is empty.');
     if (hiddenCharacter.test(command)) return refuse('hidden-code', 'The command contains invisible characters.');
-    const nested = createNestedChecks(checkProgram, settings, sqlBudget);
+    const nested = createNestedChecks(checkProgram, settings, sqlBudget, onCall);
     const language = languages.get(shell?.toLowerCase() ?? (sqlStart.test(command) ? 'sql' : 'shell'));
     if (language) return nested.code(language, command);
     return pickStrictest([
@@ -54,9 +54,11 @@ function createNestedChecks(
   checkProgram: ReturnType<typeof createProgramChecker>,
   settings: GuardSettings,
   sqlBudget: SqlBudget,
+  onCall: NestedChecks['onCall'],
 ): NestedChecks {
   let remaining = budget;
   const nested: NestedChecks = {
+    onCall,
     invocation(invocation) {
       remaining -= invocation.words.reduce((sum, word) => sum + word.length, callCost);
       return remaining < 0 || invocation.words.length > maxArguments ? tooComplex : checkProgram(invocation, nested);

@@ -1,10 +1,11 @@
 import type { GuardRequest, GuardResult, GuardSettings } from '../../../contracts/config/guard.ts';
+import type { ProgramCall } from './patterns.ts';
 
 /**
  * Classifies a shell command or SQL text without running it. What cannot be shown to be read-only is never allowed.
- * Callers that will run the text must state its language in `shell`.
+ * Callers that will run the text must state its language in `shell`. `onCall` is told of each call, possibly twice.
  */
-export type CommandGuard = (request: GuardRequest) => GuardResult;
+export type CommandGuard = (request: GuardRequest, onCall?: (call: ProgramCall) => void) => GuardResult;
 
 /**
  * Returns the command guard for a tenant's settings. The grammars and rules are loaded on first use.

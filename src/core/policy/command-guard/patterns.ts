@@ -26,6 +26,19 @@ export interface Arguments {
   dashes?: number;
 }
 
+/** A call of a program that the guard found in a shell command, also inside a wrapper or a substitution. */
+export interface ProgramCall extends Arguments {
+  name: string;
+  /** Whether a built-in or configured rule describes the program. */
+  isKnown: boolean;
+  /** Whether that rule names subcommands, such as `get` and `logs`. */
+  hasSubcommands: boolean;
+  /** Whether the program is given a command, script or query to run. */
+  runsCode: boolean;
+  /** Whether its standard input is a pipe or a redirection. */
+  hasInput: boolean;
+}
+
 /** Splits a whitespace-separated list. */
 export const splitWords = (text = ''): string[] => text.split(/\s+/).filter((word) => word !== '');
 

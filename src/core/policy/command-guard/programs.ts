@@ -7,6 +7,7 @@ import {
   compilePattern,
   createArgumentParser,
   type Pattern,
+  type ProgramCall,
   splitWords,
 } from './patterns.ts';
 import { cloudRules } from './rules/cloud.ts';
@@ -30,6 +31,7 @@ export type Language = NonNullable<ProgramRule['code']>['language'];
 export interface NestedChecks {
   invocation(invocation: Invocation): GuardResult;
   code(language: Language, source: string): GuardResult;
+  onCall: ((call: ProgramCall) => void) | undefined;
 }
 
 type Program = ReturnType<typeof compileRule>;
@@ -97,7 +99,9 @@ export function createProgramChecker(
       builtInPrograms.get(name) ??
       builtInPrograms.get(name.replace(/(?<=^mkfs|^fsck|^python3)\..*|(?<=^kafka-.*)\.sh$/, ''));
     const configured = configuredPrograms.get(path) ?? configuredPrograms.get(name);
-    const results = [checkProgram(builtIn ?? configured ?? unknownProgram, call)];
+    const program = builtIn ?? configured ?? unknownProgram;
+    nested.onCall?.(describeCall(program, call));
+    const results = [checkProgram(program, call)];
     if (builtIn && configured) results.push(checkRestrictions(configured, call, configured.parse(call.args)));
     results.push(checkDenylist([name, ...call.args], settings.denylist));
     if (directory !== '' && !systemDirectory.test(directory) && !configuredPrograms.has(path))
@@ -111,6 +115,20 @@ interface Call extends Omit<Invocation, 'words'> {
   args: readonly string[];
   trustedServers: readonly string[];
   nested: NestedChecks;
+}
+
+function describeCall(program: Program, { name, args, input }: Call): ProgramCall {
+  const parsed = program.parse(args);
+  const wrapper = program.wraps.find((pattern) => pattern.matches(parsed));
+  const start = wrapper && findCommandStart(wrapper, parsed);
+  return {
+    ...parsed,
+    name,
+    isKnown: program !== unknownProgram,
+    hasSubcommands: program.allow.some(({ text }) => /^(?!only:)[a-z]/.test(text)),
+    runsCode: (start !== undefined && start < args.length) || parsed.options.some(program.isCodeOption),
+    hasInput: input !== undefined,
+  };
 }
 
 function checkProgram(program: Program, call: Call): GuardResult {

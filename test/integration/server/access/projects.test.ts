@@ -152,7 +152,7 @@ test("a runbook cannot use another project's connection", async () => {
 describe('a draft', () => {
   const page = {
     path: 'runbooks/invoices.md',
-    text: '# Invoice worker stuck\n## Fix\n1. Call Meredith.\n2. Run `systemctl restart invoices`.',
+    text: '# Invoice worker stuck\n## Fix\n1. Call Meredith.\n2. Run `systemctl status invoices`.',
   };
   type Server = Awaited<ReturnType<typeof setUp>>['server'];
   async function draft(server: Server, client: Client, title = 'InvoiceWorkerStuck') {

@@ -149,9 +149,10 @@ test('the page that an alert links is shown and drafted, and a sibling never tak
   const { id } = await server.until('an incident', () => findEndedIncident(server));
   expect(await waitForDraft(server, id)).toMatchObject({
     status: 'skipped',
-    message: expect.stringContaining('"Spool" has no commands'),
+    message: expect.stringContaining('there is no draft. Read wiki/spool.md'),
   });
-  const { reasoning, alerts } = await getDetails(server);
+  const { reasoning, alerts, overview } = await getDetails(server);
+  expect(overview.page).toMatchObject({ path: 'wiki/spool.md' });
   expect(reasoning?.page).toMatchObject({ document: { path: 'wiki/spool.md' }, text: expect.stringContaining('Try') });
   expect(alerts[0]?.alert.runbookUrl).toBe(annotations.runbook_url);
 });
@@ -190,7 +191,7 @@ test('automatic drafting pauses at the limit, and an archived draft does not ret
       .status,
   ).toBe(200);
   await addDocument(server, page);
-  await addDocument(server, { path: 'ledger.md', text: '# Ledger export late\n## Fix\nRun `systemctl start export`.' });
+  await addDocument(server, { path: 'ledger.md', text: '# Ledger export late\n## Fix\nRun `df -h /ledger`.' });
   await raise(server, 'Invoice worker stuck');
   expect(await raise(server, 'Ledger export late')).toMatchObject([{ message: expect.stringContaining('limit of 1') }]);
   await server.send('DELETE', '/api/v1/runbooks/invoice-worker-stuck', { as: 'ada' });

@@ -5,7 +5,10 @@ import { buildFromPage, buildFromProposal } from '../../../../src/core/drafting/
 import type { Instruction } from '../../../../src/core/drafting/llm.ts';
 import { selectLeftOut } from '../../../../src/core/drafting/steps.ts';
 import { parseHtml, parseMarkdown } from '../../../../src/core/knowledge/formats/pages.ts';
+import { renderShell } from '../../../../src/core/planning/runbooks/commands/shell.ts';
+import { resolveParameters } from '../../../../src/core/planning/runbooks/parameters.ts';
 import { requireValidRunbook } from '../../../../src/core/planning/runbooks/parse.ts';
+import { createResolver } from '../../../../src/core/planning/runbooks/template.ts';
 import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';
 
 const guard = await loadCommandGuard(guardSettings);
@@ -36,7 +39,69 @@ test.each([
   });
 });
 
-test('a page without commands gives no draft', () => expect(draft('## Fix\nRestart the `worker`.')).toBeUndefined());
+const listRuns = (text: string) =>
+  draft(text)?.steps.flatMap(({ run, sql }) => (run ?? sql)?.replace(/\$\{\{ (?:params\.)?(\S+) \}\}/g, '«$1»') ?? []);
+
+test.each([
+  ['has no command', 'Restart the `worker`.'],
+  ['only changes something', code(fix)],
+  ['has only builtins and versions', code('$ cd /srv\n$ etcdctl version\n$ exit')],
+  ['reads in a shell that it opened', code('$ kubectl debug node/$NODE\n$ chroot /host') + code('$ df -h\n$ exit')],
+  ['reads through a tunnel', code('kubectl port-forward svc/api 80 &\ncurl localhost/health')],
+  ['never ends', code('journalctl -f -u api\nping db\nkubectl get pods -w\nwatch df')],
+  ['needs local files', code('jq .items pods.json\nkubectl get -f pod.yaml\ncat /tmp/dump')],
+  ['has example values', code('curl http://10.1.2.3/\ndig example.com\nnslookup api SERVER')],
+  ['needs a credential', code('curl -H "X-Key: $API_TOKEN" https://api.internal/')],
+  ['has a name that cannot be bound', code("ls /srv/$(cat /etc/$APP)\ngrep '$APP' /var/log/app")],
+  ['only mentions commands', 'Use `kubectl logs` or `curl -L` if you see `host unreachable` or `select a pod`.'],
+  ['only computes a variable', code('POD=$(kubectl get pods -A -o name)')],
+])('a page that %s gives no draft', (_name, text) => expect(draft(text)).toBeUndefined());
+
+test.each([
+  ['kubectl -n $NAMESPACE logs "$POD_NAME"', 'kubectl -n «namespace» logs "«pod»"'],
+  ['kubectl -n <my-namespace> get pvc [PVC_NAME]', 'kubectl -n «namespace» get pvc «persistentvolumeclaim»'],
+  ['kubectl describe node {{ $labels.instance }}', 'kubectl describe node «instance»'],
+  ['df -h MOUNT_POINT {path}', 'df -h «mount_point» «path»'],
+  ['kubectl describe job $NAME', 'kubectl -n «namespace» describe job «job_name»'],
+  ['kubectl logs -n shop cart-5d9c7b6f4d-x2x7q', 'kubectl logs -n shop «cart_pod»'],
+  [
+    'NS=shop\nAPP="<value of app label from alert>"\nkubectl get pods -n $NS -l app=$APP',
+    'kubectl get pods -n shop -l app=«app»',
+  ],
+  ["SELECT * FROM jobs WHERE queue = '<queue>'", 'SELECT * FROM jobs WHERE queue = «queue»'],
+])('%j is drafted as %j', (command, expected) => expect(listRuns(code(command))).toEqual([expected]));
+
+test('the names in a Go template or an awk program are not placeholders', () => {
+  const command = "kubectl get nodes -o template='{{range .items}}{{end}}' | awk '{print $NF}'";
+  expect(listRuns(code(command))).toEqual([command]);
+});
+
+test('the values of an alert fill the parameters, and are quoted', () => {
+  const body = draft(code('kubectl logs $POD\nkubectl logs -n monitoring prometheus-0'));
+  const { parameters, steps } = requireValidRunbook(
+    stringify({ name: 'a', title: 'A', connection: 'a', ...body }),
+    guard,
+  );
+  const { params } = resolveParameters(parameters, {}, { alert: { namespace: 'shop', labels: { pod: 'a; id' } } });
+  expect(steps.flatMap(({ run }) => (run ? renderShell(run, createResolver({ params })) : []))).toEqual([
+    "kubectl -n 'shop' logs 'a; id'",
+    "kubectl logs -n monitoring 'prometheus-0'",
+  ]);
+});
+
+test('a computed variable is the output of a step, and its uses are left out with that step', () => {
+  const page = (command: string) => code(`$ export NS="$(${command})"\n$ kubectl -n $NS get pods`);
+  expect(listRuns(page('kubectl get ns -o name'))?.[1]).toBe('kubectl -n «steps.check1.outputs.value» get pods');
+  expect(draft(page('findns --all'))).toBeUndefined();
+});
+
+test('the steps share one connection, and output is not listed as a command', () => {
+  const text = code(`${check}\nkubectl get nodes\nNAME STATUS\nhost unreachable\nkubectl get nodes`);
+  expect(draft(text)).toMatchObject({
+    steps: [{ run: 'kubectl get nodes' }, { name: 'Continue with the page' }],
+    leftOut: [{ text: check, reason: expect.stringContaining('another connection') }],
+  });
+});
 
 test('a draft says when it does not list every command', () => {
   const commands = Array.from({ length: 70 }, (_, index) => code(`${check}/${index}`)).join('');
@@ -57,25 +122,33 @@ test('selected commands keep the order of the page, and get a checkpoint and par
     ],
     leftOut: [{ text: 'systemctl stop cron' }],
   });
-  expect(() => select(code(fix), 2)).toThrow('no entry 2');
+  expect(() => select(code(check) + code(fix), 2)).toThrow('no entry 2');
 });
 
 test.each([
   ['is refused', 'rm -rf /var/lib/billing'],
   ['needs a terminal', 'kubectl edit deployment billing'],
-  ['has an expression', `touch /srv/\${{ alert.title }}`],
-  ['was shortened', `touch ${'/srv/file '.repeat(400)}`],
+  ['names an example', 'kubectl delete pod -n shop cart-x2x7q'],
+  ['has an expression', `chmod 600 /srv/\${{ alert.title }}`],
+  ['was shortened', `chmod 600 ${'/srv/file'.repeat(440)}`],
 ])('a selected command that %s is a manual step', (_name, command) => {
-  expect(select(code(command), 1).steps[0]).toHaveProperty('manual');
+  expect(select(code(command) + code(check), 1).steps[0]).toHaveProperty('manual');
+});
+
+function propose(text: string, isPartial: boolean, ...items: [Instruction['phase'], string][]) {
+  const chunks = toChunks(text);
+  const chunk = chunks[0] ?? expect.unreachable();
+  const instructions = items.map(([phase, command]) => ({ phase, command, text: 'Run it.', chunk }));
+  return buildFromProposal({ instructions, isPartial, consistency: 1 }, chunks, guard);
+}
+
+test('a proposal gives no draft if none of its commands could run', () => {
+  expect(propose(code('ssh db') + code(fix), false, ['step', 'ssh db'], ['step', fix])).toBeUndefined();
 });
 
 test('a proposed rollback is assigned only if there is one change', () => {
-  const chunks = toChunks(`# Stuck${code(fix)}${code(other)}`);
-  const build = (isPartial: boolean, ...items: [Instruction['phase'], string][]) => {
-    const chunk = chunks[0] ?? expect.unreachable();
-    const instructions = items.map(([phase, command]) => ({ phase, command, text: 'Run it.', chunk }));
-    return buildFromProposal({ instructions, isPartial, consistency: 1 }, chunks, guard);
-  };
+  const build = (isPartial: boolean, ...items: [Instruction['phase'], string][]) =>
+    propose(`# Stuck${code(fix)}${code(other)}`, isPartial, ...items) ?? expect.unreachable();
   expect(build(false, ['step', fix], ['rollback', other]).steps).toMatchObject([
     { run: fix, rollback: { run: other } },
   ]);

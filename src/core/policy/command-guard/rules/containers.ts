@@ -22,7 +22,8 @@ const listIncompleteForms = (commands: string) => [
   'exec -n|--namespace=-- !-n|--namespace=!--',
 ];
 
-const kubectl = {
+/** The rule for kubectl. */
+export const kubectl = {
   names: 'kubectl k',
   ignoreCase: true,
   metadataOnly: true,
