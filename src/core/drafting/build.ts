@@ -3,6 +3,7 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import { fillTemplate } from '../planning/runbooks/template.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { type CheckedPage, type Omission, selectChecks, sessionObstacle } from './checks.ts';
@@ -48,9 +49,9 @@ export function buildFromPage(chunks: readonly Chunk[], guard: CommandGuard): Dr
   const first = checks.find(({ fields }) => fields.outputs === undefined);
   if (first === undefined) return undefined;
   const steps = [
-    ...checks.map(({ id, code, chunk, fields }) => ({
+    ...checks.map(({ id, chunk, fields }) => ({
       id,
-      name: nameStep(getSectionName(chunk), code),
+      name: nameStep(getSectionName(chunk), showExpressions(fields.run ?? fields.sql ?? '')),
       ...fields,
       sources: [getSourceId(chunk)],
     })),
@@ -70,10 +71,14 @@ export function buildFromPage(chunks: readonly Chunk[], guard: CommandGuard): Dr
   };
 }
 
+/** A step's name is not a template, so it shows `${{ params.pod }}` as `<pod>`. */
+const showExpressions = (template: string): string =>
+  fillTemplate(template, (expression) => `<${expression.split('.').at(-1)}>`);
+
 function describeConnection({ place }: CheckedPage): string {
-  if (place === 'database') return 'Set connection to the database that the page is about.';
-  if (place === 'host') return 'Set connection to the host that the page is about.';
-  return "Set connection to a host that can run these commands against the alert's cluster.";
+  if (place === 'database') return 'The steps need a connection to the database that the page is about.';
+  if (place === 'host') return 'The steps need a connection to the host that the page is about.';
+  return "The steps need a connection to a host that can reach the alert's cluster.";
 }
 
 /**

@@ -11,7 +11,7 @@ import { listFreeVariables } from './syntax.ts';
 type Place = 'cluster' | 'host' | 'database';
 
 /** A command that became a step. */
-interface Check extends Pick<PageCommand, 'code' | 'chunk'>, Pick<PreparedCommand, 'parameters'> {
+interface Check extends Pick<PageCommand, 'chunk'>, Pick<PreparedCommand, 'parameters'> {
   id: string;
   fields: Pick<RunbookStep, 'run' | 'sql' | 'successCodes' | 'outputs'>;
 }
@@ -73,10 +73,10 @@ function selectForPlace(commands: readonly PageCommand[], guard: CommandGuard, p
     }
     const { run, sql } = prepared.command;
     if (variable === undefined && checks.some(({ fields }) => fields.run === run && fields.sql === sql)) continue;
-    checks.push({ id, code, chunk, parameters: prepared.parameters, fields: toFields(prepared, variable) });
+    checks.push({ id, chunk, parameters: prepared.parameters, fields: toFields(prepared, variable) });
     places.push(getPlace(prepared));
     if (variable === undefined) continue;
-    outputs.set(variable, `\${{ steps.${id}.outputs.value }}`);
+    outputs.set(variable, `\${{ steps.${id}.outputs.${variable} }}`);
     missing.delete(variable);
   }
   return { checks, omissions, places };
@@ -88,7 +88,7 @@ function getPlace({ command, calls }: PreparedCommand): Place {
 }
 
 function toFields({ command, calls }: PreparedCommand, variable: string | undefined): Check['fields'] {
-  if (variable !== undefined) return { ...command, outputs: { value: 'result.stdout.trim()' } };
+  if (variable !== undefined) return { ...command, outputs: { [variable]: 'result.stdout.trim()' } };
   // A failed step ends the run, but a search without a match has not failed.
   const last = calls.at(-1);
   const successCodes = last && listAnswerCodes(last);

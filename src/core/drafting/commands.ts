@@ -23,7 +23,14 @@ export interface PageCommand {
 }
 
 /** Bounds the work for a page. Each is parsed and checked several times. */
-const maxStatements = 400;
+const maxStatements = 250;
+/** Bounds how much longer a command gets with the values of its variables. */
+const maxVariableUses = 30;
+
+/** What prose and output rarely have: an option, the path of a script, or an early path, host or placeholder. */
+const withOption = /^\S+( [^\s:=]+)* --?[a-z]/i;
+const scriptCall = /^(\.\/|\/\S+\.sh\b|\/\S+\/\S+ )/;
+const withAddress = /^\S+( [^\s:]+)? (\/$|\S{0,200}(\/\w|\w\.\w|\$\{\{))/;
 
 /** Lists the commands in consecutive chunks of a page, in order. `isComplete` is false if a part was not read. */
 export function listCommands(
@@ -74,7 +81,7 @@ function readStatement(
   values: ReadonlyMap<string, string>,
 ): { code?: string; variable?: string; value?: string } {
   if (isSql(written)) return { code: written };
-  const uses = listFreeVariables(written);
+  const uses = listFreeVariables(written).slice(0, maxVariableUses);
   const code = applyEdits(
     written,
     uses.map((use) => ({ ...use, text: values.get(use.name) ?? getText(written, use) })),
@@ -95,27 +102,26 @@ function findAssignment(code: string): Assignment | undefined {
   const command = parseCode(code).commands[0]?.command;
   if (command?.type !== 'Command') return undefined;
   const parts = command.name === undefined ? command.prefix : command.name.value === 'export' ? command.args : [];
-  return parts.length === 1 && parts[0]?.type === 'Assignment' ? parts[0] : undefined;
+  const [part] = parts;
+  return parts.length === 1 && part?.type === 'Assignment' && /^[A-Za-z]\w{0,62}$/.test(part.name) ? part : undefined;
 }
 
 /**
  * Output and prose are often valid shell syntax, and can start with the name of a program, as "host unreachable" does.
  * The less the page marks a text as a command, the more the text itself must show that it is one.
  */
-function isCommand(
-  { command, calls: [call], guard }: PreparedCommand,
-  marking: CodeBlock['marking'],
-  followsOutput: boolean,
-): boolean {
+function isCommand(prepared: PreparedCommand, marking: CodeBlock['marking'], followsOutput: boolean): boolean {
+  const { command, calls, guard } = prepared;
   if (command.sql !== undefined) return marking === 'sql' || marking === 'block' || guard.rule !== 'syntax';
   if (marking === 'prompt') return true;
+  const [call] = calls;
   if (call === undefined || marking === 'sql' || !/^[a-z][\w.-]*$/.test(call.name)) return false;
   const text = command.run ?? '';
-  const hasOption = /^\S+( [^\s:=]+)* --?[a-z]/i.test(text);
-  const startsScript = marking === 'shell' && !followsOutput;
+  const isInScript = marking === 'shell' && !followsOutput;
   if (!call.isKnown)
-    return /^\.?\//.test(text) ? (startsScript && /^\.| |\.sh$/.test(text)) || hasOption : hasOption && !followsOutput;
-  if (startsScript || (marking === 'block' && text === call.name)) return true;
+    return isInScript ? withOption.test(text) || scriptCall.test(text) : !followsOutput && withOption.test(text);
+  if (isInScript || (marking === 'block' && text === call.name)) return true;
   if (call.hasSubcommands && call.operands.length > 0) return true;
-  return hasOption || call.runsCode || /[/|]|\$\{\{|\w\.\w/.test(text);
+  const isCombined = calls.length > 1 && calls.every(({ isKnown }) => isKnown);
+  return isCombined || withOption.test(text) || withAddress.test(text);
 }

@@ -22,6 +22,7 @@ const parseArguments = createArgumentParser({
   ...kubectl,
   ignoreCase: false,
   valueOptions: `${kubectl.valueOptions} --tail --since --since-time --template --timeout --for --revision --raw`,
+  flags: `${kubectl.flags} -p --previous -f --follow --all-containers --prefix --timestamps --show-labels`,
 });
 /** The name of a workload, followed by what its controller adds for a pod. */
 const podName = /^([a-z][a-z\d-]{0,50}?)(-\d+|(-[a-z\d]{8,10}(?<=\d.{0,9}))?-[a-z\d]{5})?$/;
@@ -44,9 +45,12 @@ function toKind(type: string): string {
 }
 
 function readSubject({ operands, dashes = Infinity }: Arguments): Subject {
-  const [first, ...rest] = operands.filter(({ index }) => index < dashes);
+  // What follows an unknown option is usually its value.
+  const [first, ...rest] = operands.filter(({ index, ambiguous }) => index < dashes && !ambiguous);
   const verb = first?.text ?? '';
   if (verb === 'events') return { verb, kind: 'event', names: [] };
+  if (verb === 'adm' && rest[0]?.text === 'node-logs')
+    return { verb, kind: 'node', names: rest.slice(1).map(({ text, index }) => ({ name: text, index })) };
   const takesPod = ['logs', 'exec', 'rsh'].includes(verb);
   if (!takesPod && !['get', 'describe', 'top', 'wait', 'rollout', 'delete'].includes(verb))
     return { verb, kind: undefined, names: [] };
@@ -59,7 +63,8 @@ function readSubject({ operands, dashes = Infinity }: Arguments): Subject {
 }
 
 /** Whether a call only mentions a subcommand, as `kubectl logs` does, or does not select objects in one valid way. */
-export function lacksSubject(call: Arguments): boolean {
+export function lacksSubject(args: readonly string[]): boolean {
+  const call = parseArguments(args);
   const { verb, kind, names } = readSubject(call);
   if (hasOption(call, '--raw', '-f', '--filename') && verb !== 'logs') return false;
   const hasSelector = hasOption(call, '-l', '--selector');
@@ -69,14 +74,16 @@ export function lacksSubject(call: Arguments): boolean {
   return ['get', 'describe', 'top', 'wait'].includes(verb) && !/^[a-z][a-z\d,]*(\.|$)/.test(kind ?? '');
 }
 
-/** Pods and nodes get generated names, so a page cannot know them. A name in capitals is not valid. */
+/** Whether a name only says what belongs there, as `my-app`, `pod-name` and `NAMESPACE` do. */
+const isGenericName = (name: string): boolean => exampleValue.test(name) || /^([A-Z_-]+|namespace)$|name$/.test(name);
+
+/** Pods and nodes get generated names, so a page cannot know them. */
 const isExampleName = (kind: string | undefined, name: string): boolean =>
-  !/[$`]/.test(name) &&
-  (kind === 'pod' || kind === 'node' || exampleValue.test(name) || /^[A-Z_-]+$|\d{3}|-\d+$/.test(name));
+  !/[$`]/.test(name) && (kind === 'pod' || kind === 'node' || isGenericName(name) || /\d{3}|-\d+$/.test(name));
 
 /** Whether a call names an object that is only the page's example. */
-export function namesExample(call: Arguments, isPlaceholder: (name: string) => boolean): boolean {
-  const { kind, names } = readSubject(call);
+export function namesExample(args: readonly string[], isPlaceholder: (name: string) => boolean): boolean {
+  const { kind, names } = readSubject(parseArguments(args));
   return names.some(({ name }) => !isPlaceholder(name) && isExampleName(kind, name));
 }
 
@@ -104,7 +111,7 @@ function listEdits(code: string, node: SyntaxNode, parameters: Template['paramet
   }
 
   for (const { name, index } of names) {
-    const pod = kind === 'pod' && !exampleValue.test(name) ? podName.exec(name) : null;
+    const pod = kind === 'pod' && !isGenericName(name) ? podName.exec(name) : null;
     if (pod?.[1] !== undefined) replace(index, name, `${pod[1].replaceAll('-', '_')}_pod`, toSimilarPod(pod[1], name));
     else if (isExampleName(kind, name) || [referTo('name'), referTo('job')].includes(name)) {
       const label = toLabel(kind);

@@ -26,7 +26,7 @@ const filler = /^(my|your|the|name|value|of|label|from|alert)$/;
 /** Prometheus sets these labels to the target that it scraped, which is rarely what a page means. */
 const scrapeLabels = ['job', 'service', 'endpoint'];
 /** `[POD]` or `{pod}`. In quotes, these are parts of a regular expression or a JSONPath. */
-const bracketPlaceholder = /\[([A-Z]{2}[A-Z_|-]{0,60})\]|(?<![$%@])\{([A-Za-z][\w-]{1,60})\}/g;
+const bracketPlaceholder = /\[((?:[A-Z]{2}|[a-z]{3})[\w|-]{0,58})\]|(?<![$%@])\{([A-Za-z][\w-]{1,60})\}/g;
 const capitalsPlaceholder = /(?<=^|[=/])[A-Z]+(?:_[A-Z]+)+$/;
 
 /** The short names of Kubernetes resources. kube-state-metrics names its labels after the long ones. */

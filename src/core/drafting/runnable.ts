@@ -6,10 +6,11 @@ import { renderCommand } from '../planning/runbooks/commands/render.ts';
 import { attempt, fillTemplate } from '../planning/runbooks/template.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import type { ProgramCall } from '../policy/command-guard/patterns.ts';
+import { identifier as substitutedName } from '../policy/command-guard/words.ts';
 import { bindObjects, exampleValue, isKubectl, lacksSubject, namesExample } from './kubectl.ts';
 import { bindPlaceholders, type Template } from './placeholders.ts';
 import { isTextFilter, lacksOperand, lacksPath, needsTerminal, opensSession } from './programs.ts';
-import { anglePlaceholder, isSql, listFreeVariables, loginVariables, omitComments } from './syntax.ts';
+import { anglePlaceholder, isSql, listBoundVariables, listFreeVariables, omitComments } from './syntax.ts';
 import { isAltered } from './text.ts';
 
 /** A command of a page, with expressions in place of its placeholders. */
@@ -68,7 +69,7 @@ function findObstacle({ command, calls, guard: result }: Inspection, guard: Comm
   if (result.verdict === 'refuse') return `The command guard refuses it. ${result.reason}`;
   const text = command.run ?? command.sql ?? '';
   if (hasUnboundName(text)) return 'It needs a credential or another value that cannot be a parameter.';
-  if ('error' in attempt(() => renderCommand(command, 'odbc', () => sample, guard)))
+  if (text.includes('${{') && 'error' in attempt(() => renderCommand(command, 'odbc', () => sample, guard)))
     return 'It has a placeholder where a value cannot be inserted safely.';
   if (command.sql !== undefined) return /;\s*\S/.test(omitComments(text)) ? 'It has several statements.' : undefined;
   if (calls.some(opensSession) && result.verdict !== 'allow') return 'It opens a shell or a tunnel.';
@@ -83,9 +84,12 @@ function findObstacle({ command, calls, guard: result }: Inspection, guard: Comm
 function hasUnboundName(text: string): boolean {
   const rest = fillTemplate(text, () => sample);
   const names = [...rest.matchAll(/\$\{?([A-Z][A-Z_]{2,})/g)].map(([, name = '']) => name);
-  const isSet = (name: string) =>
-    loginVariables.includes(name) || new RegExp(`\\b${name}=|\\b(for|read)( -r)? ${name}\\b`).test(rest);
-  return rest.search(anglePlaceholder) >= 0 || listFreeVariables(rest).length > 0 || !names.every(isSet);
+  const bound = listBoundVariables(rest);
+  return (
+    rest.search(anglePlaceholder) >= 0 ||
+    listFreeVariables(rest).length > 0 ||
+    names.some((name) => !bound.includes(name))
+  );
 }
 
 const listValues = ({ operands, options }: ProgramCall): string[] => [
@@ -93,7 +97,8 @@ const listValues = ({ operands, options }: ProgramCall): string[] => [
   ...options.flatMap(({ value }) => value ?? []),
 ];
 
-const isIncomplete = (call: ProgramCall): boolean => (isKubectl(call.name) ? lacksSubject(call) : lacksOperand(call));
+const isIncomplete = (call: ProgramCall): boolean =>
+  isKubectl(call.name) ? lacksSubject(call.args) : lacksOperand(call);
 
 function readsLocalFile(call: ProgramCall): boolean {
   if (lacksPath(call) || listValues(call).some((value) => /^\/tmp\/\w/.test(value))) return true;
@@ -102,11 +107,18 @@ function readsLocalFile(call: ProgramCall): boolean {
   return listValues(call).some((value) => relativeFile.test(value));
 }
 
+/** Whether a name comes from an expression or from a command substitution. */
+const isComputed = (name: string): boolean => name.includes(sample) || name === substitutedName;
+
 function hasExample(call: ProgramCall): boolean {
-  if (isKubectl(call.name) && namesExample(call, (name) => name.includes(sample))) return true;
+  if (isKubectl(call.name) && namesExample(call.args, isComputed)) return true;
   const values = listValues(call);
   // A selector, as in `--field-selector spec.nodeName=worker-1`, can name an object too.
   if (values.some((value) => /\.(name|nodeName)=/i.test(value) && /\d/.test(value))) return true;
   if (values.some((value) => exampleValue.test(value) || identifier.test(value))) return true;
-  return !call.hasSubcommands && !isTextFilter(call) && call.operands.some(({ text }) => /^[A-Z]{2,}$/.test(text));
+  if (isTextFilter(call)) return false;
+  // Capitals stand for the reader's value in `gs://BUCKET/` and `/dev/sdX`, and where the program has no keywords.
+  const hasCapitals = (text: string) =>
+    /\/[A-Z_]{2,}(\/|$)|[a-z.][XN]$/.test(text) || (!call.hasSubcommands && /^[A-Z]{2,}$/.test(text));
+  return call.operands.some(({ text }) => hasCapitals(text));
 }

@@ -8,7 +8,7 @@ export const anglePlaceholder = /(?<!<)<(?!none>)([A-Za-z](?:[\w .:/|-]{0,60}\w)
 export const bracePlaceholder = /(?<!\$)\{\{ ?(\$labels\.|\.(?:Common)?Labels\.)?([A-Za-z][\w-]{0,60}) ?\}\}/g;
 const expression = /\$\{\{ [\w.]+ \}\}/g;
 /** The variables that a command can rely on. */
-export const loginVariables = ['HOME', 'PATH'];
+const loginVariables = ['HOME', 'PATH'];
 
 /** New text for a part of a command. */
 export interface Edit {
@@ -80,19 +80,22 @@ export function splitStatements(code: string, lastStart = code.length): string[]
     });
 }
 
-/** Lists the uses of variables that neither the code nor a login shell sets, such as `$POD` and `${POD}`. */
-export function listFreeVariables(code: string): { name: string; pos: number; end: number }[] {
-  const nodes = listNodes(parseCode(code));
-  const own = nodes.flatMap((node) => {
+/** Lists the variables that the code or a login shell sets. */
+export function listBoundVariables(code: string): string[] {
+  const own = listNodes(parseCode(code)).flatMap((node) => {
     if (node.type === 'For') return node.name.value;
     if (node.type === 'Command' && node.name?.value === 'read') return node.args.map(({ text }) => text);
     return node.type === 'Assignment' ? node.name : [];
   });
-  return nodes.flatMap((node) => {
+  return [...own, ...loginVariables];
+}
+
+/** Lists the uses of the other variables, such as `$POD` and `${POD}`. */
+export function listFreeVariables(code: string): { name: string; pos: number; end: number }[] {
+  const bound = listBoundVariables(code);
+  return listNodes(parseCode(code)).flatMap((node) => {
     if (node.type !== 'SimpleExpansion' && node.type !== 'ParameterExpansion') return [];
     const name = /^\$\{?([A-Za-z]\w*)\}?$/.exec(node.text)?.[1];
-    return name === undefined || [...own, ...loginVariables].includes(name)
-      ? []
-      : { name, pos: node.pos, end: node.end };
+    return name === undefined || bound.includes(name) ? [] : { name, pos: node.pos, end: node.end };
   });
 }

@@ -29,6 +29,7 @@ export interface Arguments {
 /** A call of a program that the guard found in a shell command, also inside a wrapper or a substitution. */
 export interface ProgramCall extends Arguments {
   name: string;
+  args: readonly string[];
   /** Whether a built-in or configured rule describes the program. */
   isKnown: boolean;
   /** Whether that rule names subcommands, such as `get` and `logs`. */

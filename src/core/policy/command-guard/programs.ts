@@ -100,7 +100,7 @@ export function createProgramChecker(
       builtInPrograms.get(name.replace(/(?<=^mkfs|^fsck|^python3)\..*|(?<=^kafka-.*)\.sh$/, ''));
     const configured = configuredPrograms.get(path) ?? configuredPrograms.get(name);
     const program = builtIn ?? configured ?? unknownProgram;
-    nested.onCall?.(describeCall(program, call));
+    if (!context.assumesUnsetVariables) nested.onCall?.(describeCall(program, call));
     const results = [checkProgram(program, call)];
     if (builtIn && configured) results.push(checkRestrictions(configured, call, configured.parse(call.args)));
     results.push(checkDenylist([name, ...call.args], settings.denylist));
@@ -124,6 +124,7 @@ function describeCall(program: Program, { name, args, input }: Call): ProgramCal
   return {
     ...parsed,
     name,
+    args,
     isKnown: program !== unknownProgram,
     hasSubcommands: program.allow.some(({ text }) => /^(?!only:)[a-z]/.test(text)),
     runsCode: (start !== undefined && start < args.length) || parsed.options.some(program.isCodeOption),

@@ -49,11 +49,14 @@ test.each([
   ['reads in a shell that it opened', code('$ kubectl debug node/$NODE\n$ chroot /host') + code('$ df -h\n$ exit')],
   ['reads through a tunnel', code('kubectl port-forward svc/api 80 &\ncurl localhost/health')],
   ['never ends', code('journalctl -f -u api\nping db\nkubectl get pods -w\nwatch df')],
-  ['needs local files', code('jq .items pods.json\nkubectl get -f pod.yaml\ncat /tmp/dump')],
+  ['needs local files', code('jq .items pods.json\nkubectl get -f pod.yaml\nls -l')],
   ['has example values', code('curl http://10.1.2.3/\ndig example.com\nnslookup api SERVER')],
   ['needs a credential', code('curl -H "X-Key: $API_TOKEN" https://api.internal/')],
   ['has a name that cannot be bound', code("ls /srv/$(cat /etc/$APP)\ngrep '$APP' /var/log/app")],
-  ['only mentions commands', 'Use `kubectl logs` or `curl -L` if you see `host unreachable` or `select a pod`.'],
+  [
+    'only mentions commands',
+    'Use `kubectl logs` or `curl -L` if you see `host unreachable` or `file not found: /srv`.',
+  ],
   ['only computes a variable', code('POD=$(kubectl get pods -A -o name)')],
 ])('a page that %s gives no draft', (_name, text) => expect(draft(text)).toBeUndefined());
 
@@ -61,6 +64,7 @@ test.each([
   ['kubectl -n $NAMESPACE logs "$POD_NAME"', 'kubectl -n «namespace» logs "«pod»"'],
   ['kubectl -n <my-namespace> get pvc [PVC_NAME]', 'kubectl -n «namespace» get pvc «persistentvolumeclaim»'],
   ['kubectl describe node {{ $labels.instance }}', 'kubectl describe node «instance»'],
+  ['kubectl logs -l app=cart --tail 50', 'kubectl -n «namespace» logs -l app=cart --tail 50'],
   ['df -h MOUNT_POINT {path}', 'df -h «mount_point» «path»'],
   ['kubectl describe job $NAME', 'kubectl -n «namespace» describe job «job_name»'],
   ['kubectl logs -n shop cart-5d9c7b6f4d-x2x7q', 'kubectl logs -n shop «cart_pod»'],
@@ -91,7 +95,7 @@ test('the values of an alert fill the parameters, and are quoted', () => {
 
 test('a computed variable is the output of a step, and its uses are left out with that step', () => {
   const page = (command: string) => code(`$ export NS="$(${command})"\n$ kubectl -n $NS get pods`);
-  expect(listRuns(page('kubectl get ns -o name'))?.[1]).toBe('kubectl -n «steps.check1.outputs.value» get pods');
+  expect(listRuns(page('kubectl get ns -o name'))?.[1]).toBe('kubectl -n «steps.check1.outputs.NS» get pods');
   expect(draft(page('findns --all'))).toBeUndefined();
 });
 
