@@ -63,8 +63,9 @@ function getWindow(world: World): number {
   const windows = (['cart', 'web'] as const).map((service) => {
     const pauses = listPauses(listFailures(world, service, { from: fault.from, to: 0 }));
     const longest = Math.max(0, ...pauses, fault.pattern === 'intermittent' ? fault.pauseSeconds : 0);
-    // A source shows a pause only to within its resolution.
-    const measured = longest > getResolution(world) / 2 ? longest + getResolution(world) : longest;
+    // A source shows a pause only to within its resolution. Short pauses in two adjacent periods look like one long pause.
+    const isSteady = fault.pattern !== 'intermittent' && longest <= getResolution(world) / 2;
+    const measured = isSteady ? longest : longest + getResolution(world);
     return Math.max(gapFactor * measured, (failuresToShowEnd * sum(pauses)) / Math.max(1, pauses.length));
   });
   return Math.ceil(Math.max(minWindowSeconds, ...windows));
