@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { TimeRange } from '../../../../contracts/aws/evidence.ts';
-import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { formatCount } from '../../../../contracts/common/text.ts';
+import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { LogScan, ScanBudget } from '../../../diagnosis/collect/read-log.ts';
@@ -115,9 +116,19 @@ export async function readLogs(
   const from = isSingle ? formatQuery({ verb: 'logs', ...first }) : `${source}${suffix}`;
   return {
     type: 'cluster',
-    from: withOptions(from, { filter, exclude, minutes, endMinutesAgo }),
+    from: withOptions(from + describePeriod(minutes, endMinutesAgo), { filter, exclude }),
     text: [joinLines(summary), coverage, ...renderSections(reader, groups, maxLength)].join('\n'),
   };
+}
+
+const minutesPerDay = 24 * 60;
+const formatMinutes = (count: number): string =>
+  count % minutesPerDay === 0 ? formatCount(count / minutesPerDay, 'day') : formatDuration(count * 60);
+
+/** Words the period that a call has asked for, because users read the source of each quote. Empty for the default. */
+function describePeriod(length: number | undefined, endsAgo: number | undefined): string {
+  if (endsAgo) return `, ${formatMinutes(length ?? defaultMinutes)} up to ${formatMinutes(endsAgo)} earlier`;
+  return length === undefined ? '' : `, last ${formatMinutes(length)}`;
 }
 
 const selectLogs = (logs: readonly LogQuery[], { container, previous }: LogsInput): LogQuery[] =>
