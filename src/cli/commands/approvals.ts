@@ -19,7 +19,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/lookup.ts';
 import { askToConfirm, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
-import { formatRequest, toConfirmQuestion } from '../output/plan.ts';
+import { explainConfirmation, formatRequest, toConfirmQuestion } from '../output/plan.ts';
 import { colorize, printLine, printStderr, printTable, riskStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { parseRunTime } from '../run-time.ts';
@@ -79,7 +79,7 @@ export const approvalsCommand = defineCommand({
             summarizeRequest(request),
           ]),
         );
-        if (page.items.some(needsConfirmation)) printLine(`\n${describeConfirmOption(commandPrefix)}`);
+        if (page.items.some(needsConfirmation)) printLine(`\n${explainConfirmation(commandPrefix)}`);
         if (page.items.some(({ singleApprover }) => singleApprover)) printLine('\nSingle-approver mode is on.');
         for (const { code, blocker } of page.items) if (blocker) printLine(`\n${code}: ${sanitizeLine(blocker)}`);
         if (page.cursor !== null) printLine(`\nFor more requests, add --cursor ${page.cursor}`);
@@ -161,7 +161,7 @@ export const approveCommand = defineCommand({
     ...decisionOptions,
     new Option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp'),
     new Option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)'),
-    new Option('--confirm', 'Confirm the effects that are not known to be safe, which --yes does not').conflicts('all'),
+    new Option('--confirm', 'Confirm the effects that are not known to be safe without being asked').conflicts('all'),
     new Option(
       '--seen-comments <count>',
       'How many comments, questions and answers you have read, which --yes needs if there are any',
@@ -195,14 +195,11 @@ function summarizeRequest({ kind, plan }: ApprovalDetails): string {
   if (kind === 'confirmation') return `[started, needs a decision] ${plan.title}`;
   if (plan.inputs !== undefined) return `[needs a value] ${plan.title}`;
   const title = plan.steps.some(isIrreversible) ? `[irreversible] ${plan.title}` : plan.title;
-  return needsConfirmation({ kind, plan }) ? `[needs --confirm] ${title}` : title;
+  return needsConfirmation({ kind, plan }) ? `[needs a confirmation] ${title}` : title;
 }
 
 const needsConfirmation = (request: Pick<ApprovalDetails, 'kind' | 'plan'>): boolean =>
   listUnconfirmed(request).length > 0;
-
-const describeConfirmOption = (commandPrefix: string, code = 'CODE'): string =>
-  `Read what to confirm with \`${commandPrefix} approvals show ${code}\`, then run \`${commandPrefix} approve ${code} --confirm\`.`;
 
 /** Shows each plan and its decision as it goes, so the result is returned only for `--format json`. */
 async function decide(
@@ -271,7 +268,7 @@ async function selectRequests(
     if (skipped.length > 0) printStderr(`--all leaves out ${skipped.join(', ')}. Decide on each by its code.`);
     if (verdict === 'approved')
       for (const { code } of items.filter(needsConfirmation))
-        printStderr(describeConfirmOption(client.commandPrefix, code));
+        printStderr(explainConfirmation(client.commandPrefix, code));
     return items.filter(isDecidableInBulk);
   }
   const [only] = items;

@@ -13,11 +13,10 @@ import {
 import { readOwnPatterns, readRecentChanges } from '../client/history.ts';
 import { defineCommand } from '../define-command.ts';
 import { defaultKubeconfig, evidenceOptions, readInputBytes } from '../options.ts';
-import { formatDiagnosis, formatNextSteps, printSnapshotWarning } from '../output/diagnosis.ts';
-import { getFormatOptions } from '../output/finding.ts';
+import { formatDiagnosis, printSnapshotWarning } from '../output/diagnosis.ts';
 import { formatReplayedVerdict } from '../output/measurements.ts';
-import { formatPlanOfFinding } from '../output/plan.ts';
-import { colorize, createProgressBar, printLine, printStderr } from '../output/terminal.ts';
+import { getFormatOptions } from '../output/screen.ts';
+import { createProgressBar, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 import { mappingOption, parseSource, readMapping } from './webhooks.ts';
 
@@ -53,7 +52,7 @@ const diagnosisOptions = [
   mappingOption,
   new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
   new Option('--llm', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence and documents)'),
-  new Option('--verbose', 'Show all evidence with full resource names'),
+  new Option('--verbose', 'Show all evidence, fixes, warnings and whole diffs'),
 ];
 
 /** The `diagnose` command. */
@@ -74,7 +73,7 @@ export const diagnoseCommand = defineCommand({
   ],
   async run(session, options: DiagnoseOptions) {
     const startedAt = performance.now();
-    const { diagnosis, seen, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
+    const result = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: false,
       explain: options.explain,
       alerts: readAlerts(options),
@@ -86,13 +85,12 @@ export const diagnoseCommand = defineCommand({
       printStderr(`took ${Math.round(performance.now() - startedAt)} ms, peak memory ${megabytes} MB`);
     }
     // Findings, evidence gaps and unexplained alerts all exit with 1.
-    if (!diagnosis.healthy) process.exitCode = 1;
-    return { diagnosis, seen, at };
+    if (!result.diagnosis.healthy) process.exitCode = 1;
+    return result;
   },
-  print({ diagnosis, seen, at }, _session, options) {
-    printLine(formatDiagnosis(diagnosis, getFormatOptions(options.verbose, at), seen));
-    const nextSteps = formatNextSteps(diagnosis, getFormatOptions(false, at));
-    if (nextSteps !== '') printLine(`\n${nextSteps}`);
+  print(result, _session, options) {
+    const { diagnosis, at } = result;
+    printLine(formatDiagnosis(result, 'diagnose', getFormatOptions(options.verbose, at)));
     if (diagnosis.verdicts?.length)
       printLine('\nThat was the state before any fix. The export also has these verdicts:');
     for (const verdict of diagnosis.verdicts ?? [])
@@ -121,21 +119,14 @@ export const planCommand = defineCommand({
     if (!result.diagnosis.healthy) process.exitCode = 1;
     return result;
   },
-  print({ diagnosis, seen, plans, options: optional, unplanned, at }, _session, options) {
-    printLine(formatDiagnosis(diagnosis, getFormatOptions(options.verbose, at), seen));
-    for (const { plan, policy } of plans)
-      printLine(
-        `\n${formatPlanOfFinding({ plan, policy }, getFormatOptions(options.verbose, at))}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
-      );
-    for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
-    for (const option of optional ?? [])
-      printLine(
-        `\nAn option that Mendgate does not recommend:\n${formatPlanOfFinding(option, getFormatOptions(options.verbose, at))}`,
-      );
-    if (optional === undefined && diagnosis.findings.some(({ actions }) => actions.some(({ onRequest }) => onRequest)))
-      printLine('\n  To preview the options, add --with-options.');
-  },
-  toJson: ({ diagnosis, plans, options, unplanned }) => ({ diagnosis, plans, ...(options && { options }), unplanned }),
+  print: (result, _session, { verbose }) =>
+    printLine(formatDiagnosis(result, 'plan', getFormatOptions(verbose, result.at))),
+  toJson: ({ diagnosis, plans, options, unplanned }) => ({
+    diagnosis,
+    plans: plans.map(({ plan, policy }) => ({ plan, policy })),
+    ...(options && { options: options.map(({ plan }) => ({ plan })) }),
+    unplanned: unplanned.map(({ object, reason }) => ({ object, reason })),
+  }),
 });
 
 /** The `snapshot` command. */

@@ -5,42 +5,66 @@ import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OfflineDiagnosis, OfflineResult } from '../../runtime/local/offline-diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
-import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
+import { formatTarget } from './finding.ts';
 import { formatInvestigation } from './investigation.ts';
+import { formatProblem } from './problem.ts';
+import { type FormatOptions, screenHeight } from './screen.ts';
 import { colorize, printStderr, wrap } from './terminal.ts';
 
+/** The lines for a problem without a plan that is not the worst, so that many fit on a screen. */
+const compactHeight = 10;
+
 /**
- * Formats a diagnosis as a summary line, ranked findings, observations and evidence gaps.
+ * Formats the result of `diagnose` or `plan`: each problem with its plans, and then what belongs to none of them.
  *
- * @param seen - The observations to show. With `verbose`, all are shown instead.
+ * @param command - Decides which hints the text ends with.
  */
-export function formatDiagnosis(
-  diagnosis: OfflineDiagnosis,
-  options: FormatOptions,
-  { headline, seen }: OfflineResult['seen'] = { seen: [] },
-): string {
-  const { findings, observations = [], evidenceGaps, starting = [], missingSignals = [] } = diagnosis;
-  const [first = [], ...others] = findings.map((finding) => formatFinding(finding, options));
-  const observed = formatObservations(options.verbose ? observations.map(formatWithResource) : seen, options);
+export function formatDiagnosis(result: OfflineResult, command: 'diagnose' | 'plan', options: FormatOptions): string {
+  const { diagnosis, summary, plans } = result;
+  const { observations = [], evidenceGaps, starting = [], missingSignals = [] } = diagnosis;
+  const toLines = (text: string) => wrap(sanitizeLine(text), options.width);
+  const header = [
+    toLines(summary.headline ?? '').map((line) => colorize('bold', line)),
+    formatHealth(diagnosis, options),
+  ].filter((lines) => lines.length > 0);
+  const footer = listHints(result, command, options).flatMap(toLines);
+  // An empty line follows each part of the header, and precedes the footer.
+  const room = screenHeight - header.flat().length - header.length - footer.length - 1;
+  const problems = summary.problems.map((problem, index) => {
+    const hasPlan = plans.some(({ rank }) => rank === problem.finding.rank);
+    return [formatProblem(problem, result, index === 0 || hasPlan ? room : compactHeight, options)];
+  });
   const sections = [
-    headline === undefined ? [] : wrap(sanitizeLine(headline), options.width).map((line) => colorize('bold', line)),
-    formatSummary(diagnosis, options),
-    first,
-    // Further findings would push the observations off the first screen.
-    ...(findings.length > 0 ? [observed, ...others] : []),
-    starting.flatMap(({ message }) => wrap(`Still starting: ${sanitizeLine(message)}.`, options.width)),
+    ...header,
+    ...problems,
+    starting.flatMap(({ message }) => toLines(`Still starting: ${message}.`)),
     formatUnexplained(evidenceGaps, options),
-    findings.length > 0 ? [] : observed,
-    (diagnosis.refuted ?? []).flatMap((line) => wrap(`Refuted: ${sanitizeLine(line)}`, options.width)),
+    formatObservations(options.verbose ? observations.map(formatWithResource) : summary.seen, options),
+    (diagnosis.refuted ?? []).flatMap((line) => toLines(`Refuted: ${line}`)),
     formatEvidenceGaps(evidenceGaps, options),
-    missingSignals.flatMap((line) => wrap(sanitizeLine(line), options.width)),
+    missingSignals.flatMap(toLines),
     formatUnrelated(diagnosis),
     diagnosis.investigation ? formatInvestigation(diagnosis.investigation, options) : [],
+    footer.map((line) => colorize('gray', line)),
   ];
   return sections
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n').trimEnd())
     .join('\n\n');
+}
+
+/** Says what the command has not done, and how to see more. */
+function listHints(result: OfflineResult, command: 'diagnose' | 'plan', { verbose }: FormatOptions): string[] {
+  const { diagnosis, plans, options } = result;
+  const actions = diagnosis.findings.flatMap((finding) => finding.actions);
+  const hasFixes = command === 'diagnose' && actions.some(({ executable }) => executable);
+  const hasOptions = command === 'plan' && options === undefined && actions.some(({ onRequest }) => onRequest);
+  return [
+    hasFixes && 'To review the plans, run `mendgate plan` with the same options.',
+    plans.length > 0 && 'Nothing was changed. A dry run and an approval need a running server.',
+    hasOptions && 'To see the fixes that Mendgate does not recommend, add --with-options.',
+    !verbose && diagnosis.findings.length > 0 && 'To see all details, add --verbose.',
+  ].flatMap((hint) => hint || []);
 }
 
 /** Formats lines that describe observations under a heading. Returns no lines if there are none. */
@@ -51,7 +75,7 @@ export function formatObservations(lines: readonly string[], { width }: FormatOp
   return rows.length === 0 ? [] : [colorize('bold', 'What was seen'), ...rows];
 }
 
-function formatSummary(
+function formatHealth(
   { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [] }: OfflineDiagnosis,
   { at, width }: FormatOptions,
 ): string[] {
@@ -89,14 +113,3 @@ export const printSnapshotWarning = (): void =>
   printStderr(
     'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
   );
-
-/** Formats the closing advice: which finding to address first and how to preview the fix. */
-export function formatNextSteps({ findings }: OfflineDiagnosis, { width }: FormatOptions): string {
-  const [first] = findings;
-  if (first === undefined) return '';
-  const priority =
-    findings.length < 2 ? '' : `Start with 1: ${sanitizeLine(first.cause.title)}, ${formatTarget(first.object)}.`;
-  const hasExecutableAction = findings.some(({ actions }) => actions.some((action) => action.executable));
-  const plan = hasExecutableAction ? 'To preview the changes, run `mendgate plan` with the same options.' : '';
-  return [...wrap(priority, width).map((line) => colorize('bold', line)), ...wrap(plan, width)].join('\n');
-}

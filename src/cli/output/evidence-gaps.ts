@@ -2,7 +2,8 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
 import { refersTo } from '../../contracts/diagnosis/provenance.ts';
-import { type FormatOptions, formatEvidence, formatSection, formatTarget } from './finding.ts';
+import { formatEvidence, formatTarget } from './finding.ts';
+import { type FormatOptions, formatSection } from './screen.ts';
 import { colorize, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
 

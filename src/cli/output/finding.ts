@@ -8,102 +8,69 @@ import {
   type SuggestedAction,
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatCitedLine, maxPrintedEvidence } from '../../contracts/diagnosis/evidence.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { describeGap } from '../../contracts/diagnosis/gaps.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { colorize, getTerminalWidth, riskStyle, wrap } from './terminal.ts';
+import { type Block, type FormatOptions, toBlocks, withoutWrapping } from './screen.ts';
 import { humanizeTimes } from './time.ts';
-
-/** Options for formatting a diagnosis as terminal text. */
-export interface FormatOptions {
-  /** Reference time for ages. */
-  at: Instant;
-  width: number;
-  /** Show all details with full resource names. */
-  verbose: boolean;
-}
-
-/** Returns the options for the current terminal. */
-export const getFormatOptions = (verbose = false, at: Instant = new Date().toISOString()): FormatOptions => ({
-  at,
-  width: getTerminalWidth(),
-  verbose,
-});
 
 interface ResourceEvidence {
   evidence: readonly CitedLine[];
   object: Target;
 }
 
-const labelWidth = 12;
-const hangingIndent = 2;
 const maxEvidenceLength = 220;
 /** Cloud APIs end their errors with IDs that only their support can use. */
 const requestIdPattern =
   /[,;]? ?\b[\w-]{0,20}(?:request|correlation|trace|operation|host)[ _-]?id"?[ :=]{1,3}"?[\w+/=-]{12,200}"?/gi;
+const maxPrintedEvidence = 4;
 const maxAffected = 6;
-const maxActions = 3;
 
-/** Formats a finding: cause, resource, evidence, affected workloads and recommended fixes. */
-export function formatFinding(finding: Finding, options: FormatOptions): string[] {
-  const { object, cause, affected } = finding;
-  const number = `${finding.rank}. `;
-  const title = wrap(sanitizeLine(cause.title), options.width - 3);
-  const confidence = `${finding.origin === 'llm' ? `${opinionLabel}, ` : ''}${Math.round(finding.confidence * 100)}% confidence`;
-  const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
-  const padding = options.width - 3 - resource.length - confidence.length;
-  const lines = [
-    ...title.map((line, index) => colorize('bold', `${index === 0 ? number : '   '}${line}`)),
-    // Never wrap the resource name, so that it can be copied.
-    ...(padding > 1
-      ? [`   ${resource}${' '.repeat(padding)}${colorize('gray', confidence)}`]
-      : [`   ${resource}`, `   ${colorize('gray', confidence)}`]),
-    ...formatSection('Evidence', formatEvidence(finding, options), options),
-    ...formatSection('Missing', (finding.gaps ?? []).map(describeGap).map(sanitizeLine), options),
-    ...formatLogStores(finding, options),
-  ];
+/** Lists what is shown of a finding beside its summary even without `--verbose`. */
+export function listFindingBlocks(finding: Finding, options: FormatOptions): Block[] {
+  const { object, affected, actions } = finding;
   const visible = affected
     .slice(0, options.verbose ? undefined : maxAffected)
     .map((item) => formatTarget(item, object.namespace));
-  const omitted = affected.length - visible.length;
-  if (visible.length > 0)
-    lines.push(
-      ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
-    );
-  lines.push(
-    ...formatSection('Rules', describeMergedRules(finding).map(sanitizeLine), options),
-    ...formatSection('Unlikely', (finding.ruledOut ?? []).map(sanitizeLine), options),
-    ...formatActions(finding, options),
-    ...formatResolution(finding, options),
-    ...formatExplanation(finding, options),
+  const omitted = affected.length > visible.length ? ` and ${affected.length - visible.length} more` : '';
+  const objections = actions.flatMap((action) =>
+    action.opinion?.verdict === 'opposed'
+      ? `The LLM objects to "${describeAction(action, object)}": ${action.opinion.reason}`
+      : [],
   );
-  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(labelWidth - 3)}${cause.id}`));
-  return lines;
+  return [
+    ...toBlocks('Affected', visible.length > 0 ? [visible.join(', ') + omitted] : [], options),
+    ...toBlocks('Rules', describeMergedRules(finding), options),
+    ...toBlocks('Warning', [...new Set(objections)], options),
+  ];
 }
 
-/** Names the stores that logs were read from. Links are not wrapped, so that they can be opened. */
-function formatLogStores({ evidence }: Finding, options: FormatOptions): string[] {
+/**
+ * Lists what `--verbose` adds to the summary of a finding: all of its evidence, and its other fixes.
+ *
+ * @param next - The next step of the summary. The fixes that it names are left out.
+ */
+export const listDetailBlocks = (finding: Finding, next: string, options: FormatOptions): Block[] => [
+  ...toBlocks('Evidence', formatEvidence(finding, options), options),
+  ...toBlocks('Missing', (finding.gaps ?? []).map(describeGap), options),
+  ...listLogStoreBlocks(finding, options),
+  ...toBlocks('Unlikely', finding.ruledOut ?? [], options),
+  ...toBlocks('Options', describeOtherFixes(finding, next), options),
+  ...listResolutionBlocks(finding, options),
+  ...toBlocks('Cause ID', [finding.cause.id], options),
+];
+
+/** Names the stores that logs were read from. */
+function listLogStoreBlocks({ evidence }: Finding, options: FormatOptions): Block[] {
   const stores = new Map(evidence.flatMap(({ stored }) => (stored ? [[stored.source, stored] as const] : [])));
   return [...stores.values()].flatMap(({ source, link, truncated = '' }) => [
-    ...formatSection('Logs', [sanitizeLine(`Read from ${source}. ${truncated}`).trim()], options),
-    ...(link ? [' '.repeat(labelWidth) + sanitizeLine(link)] : []),
+    ...toBlocks('Logs', [`Read from ${source}. ${truncated}`], options),
+    ...toBlocks('', link ? [link] : [], withoutWrapping(options)),
   ]);
-}
-
-/** Formats paragraphs next to a label of up to eight characters, with a hanging indent. */
-export function formatSection(label: string, paragraphs: readonly string[], { width }: FormatOptions): string[] {
-  const lines = paragraphs.flatMap((text) =>
-    wrap(text, width - labelWidth - hangingIndent).map((line, index) =>
-      index === 0 ? line : ' '.repeat(hangingIndent) + line,
-    ),
-  );
-  // A label that fills its column gets a line of its own.
-  if (label.length >= labelWidth - 3 && lines.length > 0) lines.unshift('');
-  return lines.map((line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(labelWidth - 3))}${line}`);
 }
 
 /** Formats a resource as `Kind namespace/name`, omitting the namespace if it equals `currentNamespace`. */
@@ -171,73 +138,34 @@ function shortenSource({ from, ref }: CitedLine, object: Target): string {
 
 const stageLabels = { locate: 'Located', explain: 'Reason', blame: 'Blame', rank: 'Rank' };
 
-const formatExplanation = ({ explanation = [] }: Finding, options: FormatOptions): string[] =>
+/** Lists the reasons for a finding's rank and confidence, which it has only with `--explain`. */
+export const listExplanationBlocks = ({ explanation = [] }: Finding, options: FormatOptions): Block[] =>
   [...Map.groupBy(explanation, ({ stage }) => stage)].flatMap(([stage, lines]) =>
-    formatSection(
+    toBlocks(
       stageLabels[stage],
-      lines.map(({ message }) => sanitizeLine(message)),
+      lines.map(({ message }) => message),
       options,
     ),
   );
 
-function formatResolution({ resolution }: Finding, options: FormatOptions): string[] {
+function listResolutionBlocks({ resolution }: Finding, options: FormatOptions): Block[] {
   if (resolution === undefined) return [];
   const { steps, rollbackSteps, estimatedMinutes } = resolution;
   const heading = `${opinionLabel}, not verified (about ${estimatedMinutes} min):`;
+  const commands = listJudgedCommands(resolution).flatMap(({ command, verdict }) => [`# ${verdict}`, command]);
   return [
-    ...formatSection(
-      'Manual',
-      [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
-      options,
-    ),
-    ...listJudgedCommands(resolution)
-      .flatMap(({ command, verdict }) => [`# ${verdict}`, sanitizeLine(command)])
-      .map((line) => ' '.repeat(labelWidth + hangingIndent) + line),
-    ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
+    ...toBlocks('Manual', [heading, ...steps.map((step, index) => `${index + 1}. ${step}`)], options),
+    ...toBlocks('', commands, withoutWrapping(options)),
+    ...toBlocks('Rollback', rollbackSteps, options),
   ];
 }
 
-const commandSeparator = /: (?=kubectl )/;
-
-function formatActions({ actions, object }: Finding, options: FormatOptions): string[] {
+function describeOtherFixes({ actions, object }: Finding, next: string): string[] {
   // The revert of a release and that of its faulty part can have the same title.
-  const distinct = actions.filter(
-    ({ message }, index) => !message || actions.findIndex((other) => other.message === message) === index,
-  );
-  const { fixes = [], optional = [] } = Object.groupBy(distinct, ({ onRequest }) => (onRequest ? 'optional' : 'fixes'));
-  return [
-    ...formatActionList('Fix', fixes, object, options),
-    ...formatActionList('Options', optional, object, options),
-  ];
-}
-
-function formatActionList(
-  heading: string,
-  actions: readonly SuggestedAction[],
-  object: Target,
-  options: FormatOptions,
-): string[] {
-  const visible = actions.slice(0, options.verbose ? undefined : maxActions);
-  return visible.flatMap((action, index) => {
-    const [text = '', command] = describeAction(action, object).split(commandSeparator);
-    const objection =
-      action.opinion?.verdict === 'opposed' ? `. The LLM objects: ${sanitizeLine(action.opinion.reason)}` : '';
-    const lines = wrap(`${text}${objection}`, options.width - labelWidth - hangingIndent);
-    const execution = describeExecution(action);
-    const level = getShownRisk(action.risk, action.needsConfirmation);
-    const risk = `${level} risk`;
-    const note = `(${execution}, ${colorize(riskStyle[level] ?? 'reset', risk)})`;
-    const last = lines.at(-1) ?? '';
-    // Append the note to the last line if it fits.
-    if (labelWidth + hangingIndent + last.length + execution.length + risk.length + 5 <= options.width)
-      lines.splice(-1, 1, `${last} ${note}`);
-    else lines.push(note);
-    // Never wrap the command, so that it can be copied.
-    if (command !== undefined) lines.push(command);
-    return lines.map((line, row) => {
-      const label = colorize('cyan', (index + row === 0 ? heading : '').padEnd(labelWidth - 3));
-      return `   ${label}${row === 0 ? '' : ' '.repeat(hangingIndent)}${line}`;
-    });
+  const byText = Map.groupBy(actions, (action) => describeAction(action, object));
+  return [...byText].flatMap(([text, [action]]) => {
+    if (action === undefined || next.toLowerCase().includes(text.toLowerCase())) return [];
+    return `${text} (${describeExecution(action)}, ${getShownRisk(action.risk, action.needsConfirmation)} risk)`;
   });
 }
 

@@ -5,44 +5,45 @@ import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import {
+  describeTrust,
+  formatFindingTitle,
   formatStatus,
   listExternalLinks,
-  listOverviewSections,
   shortenIncidentId,
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
-import { type FormatOptions, formatFinding, formatTarget, getFormatOptions } from './finding.ts';
+import { formatTarget, listDetailBlocks, listFindingBlocks } from './finding.ts';
 import { listMeasurementBlocks } from './measurements.ts';
-import { formatChoices, listOperationBlocks, listPlanBlocks } from './plan.ts';
+import {
+  formatChoices,
+  listOperationBlocks,
+  listPendingSections,
+  listPlanBlocks,
+  listShortPlanBlocks,
+} from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
-import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
+import {
+  type Block,
+  type FormatOptions,
+  fitToScreen,
+  formatSection,
+  getFormatOptions,
+  joinBlocks,
+  toBlocks,
+  withoutWrapping,
+} from './screen.ts';
+import { listSummaryBlocks, optionalSections, toTitleBlock } from './summary.ts';
 import { colorize, colorizeStatus } from './terminal.ts';
 
-/** What is shown if there is room, most important first. */
-const optionalSections = [
-  'Measured',
-  'Evidence',
-  'Also',
-  'Seen',
-  'Progress',
-  'Fix',
-  'Steps',
-  'Changes',
-  'Not checked',
-  'Ruled out',
-  'Links',
-  'Page',
-  'Draft',
-];
-/** What the overview does not say about a plan. `approvals show` has the rest. */
-const pendingPlanSections = ['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Fix', 'Change', 'Steps', 'Diff'];
-const startedPlanSections = ['Title', 'Host', 'Diff', 'Team'];
+const startedPlanSections = ['Title', 'Host', 'Diff', 'Preview', 'Team'];
 const maxPageLines = 30;
 
 /** Formats what is broken and where, why, what was done and what to do next. */
@@ -53,31 +54,31 @@ function listOverviewBlocks(
   { incident, overview, alerts }: IncidentDetails,
   commandPrefix: string,
   options: FormatOptions,
+  plans: readonly Plan[] = [],
 ): Block[] {
   const { id, triage, openedAt, assignee, acknowledged } = incident;
   const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorizeStatus(incidentLabels[getStatusName(incident)], formatStatus(incident, overview))}`;
   const identity = [shortenIncidentId(id), triage?.severity, `opened ${formatUtcMinute(openedAt)}`];
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
-  // A wrapped command or URL cannot be copied.
-  const unwrapped = { ...options, width: Number.MAX_SAFE_INTEGER };
+  const commands = overview.next.commands.map((command) => withCommandPrefix(command, commandPrefix));
   return [
     { name: 'Title', lines: [title] },
     ...toBlocks('Incident', [identity.filter(Boolean).join(', ')], options),
     ...toBlocks('Assignee', assignee ? [`${assignee}${acknowledged ? ' (acknowledged)' : ''}`] : [], options),
-    ...listOverviewSections(overview).flatMap(({ label, lines }) =>
-      lines === overview.next.commands
-        ? toBlocks(
-            label,
-            lines.map((command) => withCommandPrefix(command, commandPrefix)),
-            unwrapped,
-          )
-        : toBlocks(label, lines, options),
-    ),
-    ...toBlocks('Note', guess ? [explainGuess(guess, incident.webhook)] : [], options),
+    ...listSummaryBlocks({ ...overview, next: { ...overview.next, commands } }, options, plans),
+    // Unlike the notes of a plan, this one is never left out.
+    ...(guess
+      ? [
+          {
+            name: 'Guess',
+            lines: formatSection('Note', [sanitizeLine(explainGuess(guess, incident.webhook))], options),
+          },
+        ]
+      : []),
     ...toBlocks(
       'Links',
       listExternalLinks(overview).map(({ label, url }) => `${label}: ${url}`),
-      unwrapped,
+      withoutWrapping(options),
     ),
   ];
 }
@@ -87,12 +88,13 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
   const { incident, reasoning } = details;
   const options = getFormatOptions();
   const warnings = (reasoning?.notes ?? []).flatMap(({ level, message }) => (level === 'warning' ? message : []));
+  const current = layOutCurrentPlan(details, options);
   const blocks = [
-    ...listOverviewBlocks(details, commandPrefix, options),
+    ...listOverviewBlocks(details, commandPrefix, options, current.plans),
     ...toBlocks('Warning', warnings, options),
     ...listMeasurementBlocks(findLatestVerification(details), options),
     ...listPageBlocks(details, options),
-    ...listCurrentPlanBlocks(details, options),
+    ...current.blocks,
   ];
   const fullCommand = `${commandPrefix} incidents show ${shortenIncidentId(incident.id)} --verbose`;
   return fitToScreen(blocks, optionalSections, fullCommand);
@@ -105,7 +107,7 @@ function findLatestVerification({ remediations, verifications = {} }: IncidentDe
 }
 
 /** Shows the first plan that has not ended, or else one whose change is in effect or is left to the user. */
-function listCurrentPlanBlocks(details: IncidentDetails, options: FormatOptions): Block[] {
+function layOutCurrentPlan(details: IncidentDetails, options: FormatOptions): { plans: Plan[]; blocks: Block[] } {
   const undone = details.remediations.flatMap(({ source, outcome }) =>
     source.type === 'undo' && outcome === 'unverified' ? source.proposal : [],
   );
@@ -115,17 +117,18 @@ function listCurrentPlanBlocks(details: IncidentDetails, options: FormatOptions)
   const remediation =
     current.find(({ status }) => status !== 'ended') ??
     current.find(({ outcome }) => ['recovered', 'unverified', 'kept', 'refused'].includes(outcome));
-  const plan = remediation && findPlan(details, remediation.proposal);
-  if (plan === undefined) return [];
+  const found = remediation && findPlan(details, remediation.proposal);
+  if (found === undefined) return { plans: [], blocks: [] };
+  const { context, operations } = found;
   const hasEnded = remediation?.status === 'ended';
-  const isPending = !hasEnded && plan.operations.length === 0;
+  const sections = !hasEnded && operations.length === 0 ? listPendingSections(context.plan) : startedPlanSections;
   // With several plans, the overview does not give the reason for this one.
-  const names = [...(isPending ? pendingPlanSections : startedPlanSections), ...(current.length > 1 ? ['Cause'] : [])];
-  return [
-    { name: 'Title', lines: [''] },
-    ...listPlanBlocks(plan.context, options).filter(({ name }) => names.includes(name)),
-    ...listOperationBlocks(hasEnded ? [] : plan.operations, options),
+  const names = current.length > 1 ? [...sections, 'Cause'] : sections;
+  const blocks = [
+    ...listShortPlanBlocks(context, details.overview.next.text, names, options),
+    ...listOperationBlocks(hasEnded ? [] : operations, options),
   ];
+  return { plans: [context.plan], blocks };
 }
 
 function findPlan({ incident, proposals, approvalRequests, operations, decisions }: IncidentDetails, id: string) {
@@ -186,7 +189,7 @@ export function formatWholeIncident(details: IncidentDetails, commandPrefix: str
       ),
     ],
     context.flatMap(({ lines }) => lines),
-    ...findings.map((item) => formatFinding(item, options)),
+    ...findings.map((item) => listWholeFindingBlocks(item, details, options).flatMap(({ lines }) => lines)),
     formatUnexplained(gaps, options),
     formatObservations((diagnosis?.observations ?? []).map(formatWithResource), options),
     formatEvidenceGaps(gaps, options),
@@ -197,6 +200,21 @@ export function formatWholeIncident(details: IncidentDetails, commandPrefix: str
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n').trimEnd())
     .join('\n\n');
+}
+
+/** The overview has named the first finding already. */
+function listWholeFindingBlocks(finding: Finding, { overview }: IncidentDetails, options: FormatOptions): Block[] {
+  const { rank, object, origin, confidence } = finding;
+  const trust = describeTrust({ confidence, ...(origin === 'llm' && { isFromLlm: true }) });
+  const heading = [
+    toTitleBlock(rank, formatFindingTitle(finding), options),
+    ...toBlocks('Where', [`${formatTarget(object)} (${trust})`], options),
+  ];
+  return [
+    ...(rank === 1 ? [] : heading),
+    ...listFindingBlocks(finding, options),
+    ...listDetailBlocks(finding, overview.next.text, options),
+  ];
 }
 
 function summarizeAlerts(alerts: IncidentDetails['alerts'], total: number): string {

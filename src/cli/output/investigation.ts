@@ -1,7 +1,7 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { OfflineInvestigation } from '../../runtime/local/offline-investigation.ts';
-import { type FormatOptions, formatSection } from './finding.ts';
+import { type FormatOptions, formatSection } from './screen.ts';
 import { colorize } from './terminal.ts';
 
 /** Formats the agent's steps, its notes and the cost. */

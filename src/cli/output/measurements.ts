@@ -1,8 +1,7 @@
 import { listMeasurementRows, maxSummaryRows } from '../../contracts/remediation/measurement-rows.ts';
 import type { Assessment, RecoveryEvidence } from '../../contracts/remediation/verification.ts';
 import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
-import type { FormatOptions } from './finding.ts';
-import { type Block, joinBlocks, toBlocks } from './screen.ts';
+import { type Block, type FormatOptions, joinBlocks, toBlocks } from './screen.ts';
 
 /** Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed. */
 export function listMeasurementBlocks(

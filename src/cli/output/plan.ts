@@ -1,6 +1,6 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { hasRawParams } from '../../contracts/changes/revert.ts';
-import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { formatCount, sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import {
   type Change,
   type Entry,
@@ -12,14 +12,26 @@ import { describeDecision } from '../../contracts/decision/view.ts';
 import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { getShownRisk } from '../../contracts/remediation/description.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
   compareOperations,
   getKeepChoice,
   type OperationRecord,
   skipChoice,
 } from '../../contracts/remediation/remediation.ts';
-import { type FormatOptions, formatEvidence, formatSection, getFormatOptions } from './finding.ts';
-import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
+import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
+import { formatEvidence } from './finding.ts';
+import {
+  type Block,
+  emptyLine,
+  type FormatOptions,
+  fitToScreen,
+  formatSection,
+  getFormatOptions,
+  joinBlocks,
+  toBlocks,
+} from './screen.ts';
+import { shortenDiff } from './short-diff.ts';
 import { colorize, colorizeDiff, riskStyle } from './terminal.ts';
 
 /** Formats what an approver can do besides approving the plan: answer a question, supply values or pick an alternative. */
@@ -42,11 +54,15 @@ export function formatChoices(
       ? []
       : [`   ${colorize('red', 'Not accepted')}: ${sanitizeLine(inputError)}`]),
     ...(values === undefined ? [] : [`   To complete the plan: ${commandPrefix} approvals supply ${code} ${values}`]),
-    ...(plan.toConfirm ? [`   To confirm the effects and approve: ${commandPrefix} approve ${code} --confirm`] : []),
+    ...(plan.toConfirm ? [`   ${explainConfirmation(commandPrefix, code)}`] : []),
     ...describeEditCommand(request, commandPrefix).map((line) => `   ${sanitizeLine(line)}`),
     formatAlternatives(request, commandPrefix),
   ].join('\n');
 }
+
+/** Says how to approve a plan that has effects to confirm. */
+export const explainConfirmation = (commandPrefix: string, code = 'CODE'): string =>
+  `\`${commandPrefix} approve ${code}\` asks for each confirmation. With --yes, add --confirm.`;
 
 function describeEditCommand({ plan, code }: Pick<ApprovalDetails, 'plan' | 'code'>, commandPrefix: string): string[] {
   const names = Object.keys(plan.action.params).join(', ');
@@ -85,9 +101,41 @@ function formatAlternatives(
 export const formatPlan = (context: PlanContext, options = getFormatOptions()): string =>
   joinBlocks(listPlanBlocks(context, options));
 
-/** Formats a plan that is printed below its finding. Unless `verbose` is set, it does not repeat the evidence. */
-export const formatPlanOfFinding = (context: PlanContext, options: FormatOptions): string =>
-  joinBlocks(listPlanBlocks(context, options).filter(({ name }) => options.verbose || name !== 'Evidence'));
+/**
+ * Lays out a plan below the summary of its problem. Its diff is shortened, and the warnings that quote it are counted.
+ *
+ * @param next - The next step of the summary. If it names the plan, the title is left out.
+ * @param names - The sections to show.
+ */
+export function listShortPlanBlocks(
+  context: PlanContext,
+  next: string,
+  names: readonly string[],
+  options: FormatOptions,
+): Block[] {
+  const { plan } = context;
+  const { values = [], others: warnings = [] } = Object.groupBy(plan.warnings ?? [], (warning) =>
+    plan.diff !== '' && isAboutValue(warning) ? 'values' : 'others',
+  );
+  const count = `Not checked: ${formatCount(values.length, 'warning')} about changed values (see --verbose).`;
+  const blocks = listPlanBlocks({ ...context, plan: { ...plan, warnings, diff: shortenDiff(plan) } }, options);
+  const end = blocks.findLastIndex(({ name }) => ['Diff', 'Preview', 'Warning'].includes(name)) + 1;
+  blocks.splice(end, 0, ...toBlocks('Warning', values.length > 0 ? [count] : [], options));
+  const shown = blocks
+    .filter(({ name }) => names.includes(name) && !(name === 'Title' && next.includes(`"${plan.title}"`)))
+    // Unlike a whole diff, a short one counts toward the height of the screen.
+    .map((block) => (block.name === 'Diff' ? { name: block.name, lines: block.lines } : block));
+  return [emptyLine, ...shown];
+}
+
+/** Names what a summary does not say about a plan that has not started. `Fix` would put a diff into words. */
+export const listPendingSections = ({ diff }: Plan): string[] => [
+  ...['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Change', 'Steps', 'Diff', 'Preview'],
+  ...(diff === '' ? ['Fix'] : []),
+];
+
+const isAboutValue = ({ rule, isDanger, needsConfirmation }: SafetyWarning): boolean =>
+  rule === 'setting' && !isDanger && !needsConfirmation;
 
 /** Formats an approval request with its plan and choices. Unless `verbose` is set, background is left out to fit a screen. */
 export function formatRequest(request: ApprovalDetails, commandPrefix: string, verbose = false): string {
@@ -101,7 +149,7 @@ export function formatRequest(request: ApprovalDetails, commandPrefix: string, v
   return fitToScreen(blocks, optional, `${commandPrefix} approvals show ${request.code} --verbose`);
 }
 
-/** Lays out the view of a decision with its background. The title is named `Title`, and a diff or commands `Diff`. */
+/** Lays out the view of a decision with its background. The title is named `Title`, a diff `Diff`, and commands `Preview`. */
 export function listPlanBlocks(context: PlanContext, options: FormatOptions): Block[] {
   const { plan, dryRun, citations = [] } = context;
   const { risk, confidence, sections } = describeDecision(context);
@@ -140,9 +188,9 @@ function toEntryBlocks(entry: Entry, options: FormatOptions): Block[] {
 }
 
 const toChangeBlock = ({ label, text, isDiff, isOutput }: Change): Block => ({
-  name: 'Diff',
+  name: isDiff ? 'Diff' : 'Preview',
   lines: isDiff
-    ? ['', colorizeDiff(sanitizeText(text), '   ')]
+    ? ['', ...colorizeDiff(sanitizeText(text), '   ').split('\n')]
     : ['', `   ${label}:`, sanitizeText(text).replace(/^/gm, isOutput ? '     | ' : '     > ')],
   isChange: true,
 });

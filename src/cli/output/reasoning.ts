@@ -5,7 +5,7 @@ import { type Citation, formatCitation } from '../../contracts/knowledge/citatio
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { Question } from '../../contracts/llm/question.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
-import { formatSection, getFormatOptions } from './finding.ts';
+import { formatSection, getFormatOptions } from './screen.ts';
 
 const section = (label: string, texts: readonly string[]): string[] =>
   formatSection(label, texts.map(sanitizeLine), getFormatOptions());

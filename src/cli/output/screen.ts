@@ -1,6 +1,22 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { type FormatOptions, formatSection } from './finding.ts';
-import { colorize } from './terminal.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { colorize, getTerminalWidth, wrap } from './terminal.ts';
+
+/** Options for formatting terminal text. */
+export interface FormatOptions {
+  /** Reference time for ages. */
+  at: Instant;
+  width: number;
+  /** Show all details with full resource names. */
+  verbose: boolean;
+}
+
+/** Returns the options for the current terminal. */
+export const getFormatOptions = (verbose = false, at: Instant = new Date().toISOString()): FormatOptions => ({
+  at,
+  width: getTerminalWidth(),
+  verbose,
+});
 
 /** Lines that are shown or left out together. Blocks with the same `name` are the paragraphs of one section. */
 export interface Block {
@@ -10,7 +26,25 @@ export interface Block {
   isChange?: boolean;
 }
 
-const maxLines = 40;
+/** Separates two groups of blocks. */
+export const emptyLine: Block = { name: '', lines: [''] };
+
+/** How many lines fit on a screen. */
+export const screenHeight = 40;
+const labelWidth = 12;
+const hangingIndent = 2;
+
+/** Formats paragraphs next to a label of up to eight characters, with a hanging indent. */
+export function formatSection(label: string, paragraphs: readonly string[], { width }: FormatOptions): string[] {
+  const lines = paragraphs.flatMap((text) =>
+    wrap(text, width - labelWidth - hangingIndent).map((line, index) =>
+      index === 0 ? line : ' '.repeat(hangingIndent) + line,
+    ),
+  );
+  // A label that fills its column gets a line of its own.
+  if (label.length >= labelWidth - 3 && lines.length > 0) lines.unshift('');
+  return lines.map((line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(labelWidth - 3))}${line}`);
+}
 
 /** Formats each paragraph of a section as a block. Only the first has the label. */
 export const toBlocks = (name: string, paragraphs: readonly string[], options: FormatOptions): Block[] =>
@@ -19,27 +53,37 @@ export const toBlocks = (name: string, paragraphs: readonly string[], options: F
     lines: formatSection(index === 0 ? name : '', [sanitizeLine(text)], options),
   }));
 
+/** Returns the options for a command or a URL, which cannot be copied once it is wrapped. */
+export const withoutWrapping = (options: FormatOptions): FormatOptions => ({
+  ...options,
+  width: Number.MAX_SAFE_INTEGER,
+});
+
 /** Joins blocks without leaving any out. */
 export const joinBlocks = (blocks: readonly Block[]): string => blocks.flatMap(({ lines }) => lines).join('\n');
 
 /**
- * Joins blocks to at most 40 lines, and ends with the command that shows everything.
+ * Selects the blocks that fit in `height` lines.
  *
  * @param optional - The sections that are shortened or left out if there is no room, most important first. All others
  * are shown in full, even beyond the limit.
  */
-export function fitToScreen(blocks: readonly Block[], optional: readonly string[], fullCommand: string): string {
-  const footer = { name: 'More', lines: [colorize('gray', `   More     ${fullCommand}`)] };
-  const all = [...blocks, footer];
-  const shown = new Set<Block>(all.filter(({ name }) => !optional.includes(name)));
-  let room = [...shown].reduce((rest, block) => rest - countLines(block), maxLines);
+export function fitBlocks(blocks: readonly Block[], optional: readonly string[], height: number): Block[] {
+  const shown = new Set<Block>(blocks.filter(({ name }) => !optional.includes(name)));
+  let room = [...shown].reduce((rest, block) => rest - countLines(block), height);
   for (const section of optional)
     for (const block of blocks.filter(({ name }) => name === section)) {
       if (countLines(block) > room) break;
       room -= countLines(block);
       shown.add(block);
     }
-  return joinBlocks(all.filter((block) => shown.has(block)));
+  return blocks.filter((block) => shown.has(block));
+}
+
+/** Joins the blocks that fit on a screen, and ends with the command that shows everything. */
+export function fitToScreen(blocks: readonly Block[], optional: readonly string[], fullCommand: string): string {
+  const footer = { name: 'More', lines: [colorize('gray', `   More     ${fullCommand}`)] };
+  return joinBlocks(fitBlocks([...blocks, footer], optional, screenHeight));
 }
 
 /** A change has an empty line before it. */

@@ -80,6 +80,3 @@ export const formatWithDiff = (line: Omit<EvidenceLine, 'id' | 'from'>): string[
 /** What could not be read, and why. `source` names it for people, and `ref` for code. */
 export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), reason: z.string() });
 export type FailedRead = z.infer<typeof FailedRead>;
-
-/** How many lines of a finding's evidence the CLI prints by default. */
-export const maxPrintedEvidence = 4;

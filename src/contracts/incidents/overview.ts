@@ -74,6 +74,12 @@ export const IncidentOverview = z.strictObject({
 export type IncidentOverview = z.infer<typeof IncidentOverview>;
 nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, and what to do now.');
 
+/** The part of an overview that a finding gives without an incident. `diagnose` and `plan` show one for each problem. */
+export type ProblemSummary = Pick<
+  IncidentOverview,
+  'title' | 'where' | 'why' | 'isFromLlm' | 'evidence' | 'confidence' | 'seen' | 'next'
+>;
+
 /**
  * Shortens an incident ID for display. Its first ten characters are a time, which all incidents of one delivery share,
  * so six more are needed to tell hundreds of them apart.
@@ -111,7 +117,7 @@ export const getEventHeading = (headings: Record<string, string>, event: string,
 type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'confidence'>;
 
 /** Says how far to trust the cause, as in `LLM's opinion, 70% confidence`. Empty if there is nothing to say. */
-const describeTrust = ({ isFromLlm, confidence }: Cause): string =>
+export const describeTrust = ({ isFromLlm, confidence }: Omit<Cause, 'why'>): string =>
   [isFromLlm && opinionLabel, confidence !== undefined && `${Math.round(confidence * 100)}% confidence`]
     .filter(Boolean)
     .join(', ');
@@ -122,16 +128,20 @@ function formatWhy(overview: Cause): string {
   return trust === '' ? overview.why : `${overview.why} (${trust})`;
 }
 
-const formatExhibit = ({ type, caption, lines }: Exhibit): string[] => [
+/** Formats an exhibit as lines of text. */
+export const formatExhibit = ({ type, caption, lines }: Exhibit): string[] => [
   caption,
   ...lines.map((line) => (type === 'change' ? line : `> ${line}`)),
 ];
 
 /** Lays out an overview as labeled lines of text, without its links. Empty sections are left out. */
-export function listOverviewSections(overview: IncidentOverview): { label: string; lines: string[] }[] {
-  const { what, where, evidence, also, seen, done, next, changes, ruledOut, notChecked, draft } = overview;
+export function listOverviewSections(
+  overview: ProblemSummary & Partial<IncidentOverview>,
+): { label: string; lines: string[] }[] {
+  const { what, where, evidence, seen, next, draft } = overview;
+  const { also = [], done = [], changes = [], ruledOut = [], notChecked = [] } = overview;
   return Object.entries({
-    What: [what],
+    What: what === undefined ? [] : [what],
     Where: where === undefined ? [] : [where],
     Now: overview.now ? [`${overview.now.text} Read at ${formatUtcMinute(overview.now.at)}.`] : [],
     Why: [...(overview.correction ? [overview.correction] : []), formatWhy(overview)],

@@ -170,7 +170,7 @@ export function applyDecision(options: {
     throw new MendgateError(
       'Conflict',
       'this plan has an effect that is not known to be safe, which needs a separate confirmation',
-      `Review it in the console, or run \`mendgate approve ${approvalRequest.code} --confirm\`.`,
+      `Run \`mendgate approve ${approvalRequest.code}\` without --yes to be asked for it, or add --confirm.`,
     );
   if (request.keepChanges && getKeepChoice(approvalRequest.confirmation) === undefined)
     throw new MendgateError(

@@ -10,7 +10,6 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { maxPrintedEvidence } from '../../contracts/diagnosis/evidence.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
@@ -27,7 +26,7 @@ import { toDiagnosis } from '../../core/diagnosis/result.ts';
 import type { Symptoms } from '../../core/diagnosis/symptoms.ts';
 import { getAlertResource } from '../../core/diagnosis/symptoms.ts';
 import { listUncollectedKinds } from '../../core/evidence/state/uncollected.ts';
-import { describeObservations, type SeenText } from '../../core/incidents/overview/observations.ts';
+import { type DiagnosisSummary, summarizeDiagnosis } from '../../core/incidents/overview/problem.ts';
 import { withdrawFixes } from '../../core/learning/exhausted-fixes.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
@@ -66,8 +65,7 @@ export interface OfflineResult extends OfflinePlans {
   /** Collection time. For a snapshot, the time it was taken. */
   at: Instant;
   diagnosis: OfflineDiagnosis;
-  /** The observations that add most to the findings. */
-  seen: SeenText;
+  summary: DiagnosisSummary;
 }
 
 interface OpenedTarget {
@@ -222,27 +220,18 @@ async function diagnoseTarget(
     diagnosis = { ...diagnosis, ...added.diagnosis, investigation: added.investigation };
     if (added.record) records.push(added.record);
   }
-  const { findings } = diagnosis;
-  const seen = describeObservations(diagnosis, {
-    shown: findings.flatMap(({ evidence }) => evidence.slice(0, maxPrintedEvidence)),
-    subject: undefined,
-    canQuote: true,
-    hasHeadline: symptoms.alerts !== undefined,
-  });
-  if (!options.plans) return { at, diagnosis, seen, plans: [], unplanned: [], incomplete: [] };
-  return {
-    at,
-    diagnosis,
-    seen,
-    ...(await buildOfflinePlans({
-      cluster: cluster ?? clusterState,
-      at,
-      records,
-      findings,
-      config: { ...config, guardrails },
-      withOptions: options.withOptions,
-    })),
-  };
+  const planning = options.plans
+    ? await buildOfflinePlans({
+        cluster: cluster ?? clusterState,
+        at,
+        records,
+        findings: diagnosis.findings,
+        config: { ...config, guardrails },
+        withOptions: options.withOptions,
+      })
+    : undefined;
+  const summary = summarizeDiagnosis(diagnosis, { at, hasAlerts: symptoms.alerts !== undefined, planning });
+  return { at, diagnosis, summary, ...(planning ?? { plans: [], unplanned: [], incomplete: [] }) };
 }
 
 /** Whether a snapshot's gap can hide any problem. The diagnosis reports the others if a cause needed their data. */

@@ -19,12 +19,12 @@ import { hashJson } from '../../core/platform/store/hash.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
 
-/** Proposed plans, and the findings for which no plan could be built. */
+/** Proposed plans, and the findings for which no plan could be built. `rank` is that of the finding. */
 export interface OfflinePlans {
-  plans: { plan: Plan; policy: PolicyDecision }[];
+  plans: { rank: number; plan: Plan; policy: PolicyDecision }[];
   /** The plans that Mendgate does not recommend, if they were asked for. */
-  options?: { plan: Plan }[];
-  unplanned: { object: string; reason: string }[];
+  options?: { rank: number; plan: Plan }[];
+  unplanned: { rank: number; object: string; reason: string }[];
   /** The plans that need a value from an approver. Their findings are also in `unplanned`. */
   incomplete: Plan[];
 }
@@ -51,8 +51,9 @@ export async function buildOfflinePlans(options: {
   const selected = selectFindingsToPlan(findings).flatMap(
     (finding) => records.find((record) => isRecordOf(record, finding)) ?? [],
   );
+  const getRank = (record: (typeof records)[number]) => findings.find((item) => isRecordOf(record, item))?.rank ?? 1;
   const requested = options.withOptions
-    ? records.map(({ analysis, onRequest = [] }) => ({ analysis, actions: onRequest }))
+    ? records.map((record) => ({ rank: getRank(record), analysis: record.analysis, actions: record.onRequest ?? [] }))
     : [];
   const state =
     'reads' in cluster
@@ -60,39 +61,41 @@ export async function buildOfflinePlans(options: {
       : await fetchPlanningState(cluster, [...selected, ...requested], at).catch(toMendgateError);
   for (const record of selected) {
     const object = `${record.analysis.object.kind} ${record.analysis.object.name}`;
+    const rank = getRank(record);
     // The diagnosis is still worth printing after a failed read.
     if (state instanceof Error) {
-      unplanned.push({ object, reason: state.message });
+      unplanned.push({ rank, object, reason: state.message });
       continue;
     }
     const draft = selectPlan({ finding: record, findings, cluster: state, guardrails: config.guardrails, isSimulated });
     if ('refused' in draft) {
-      unplanned.push({ object, reason: draft.refused });
+      unplanned.push({ rank, object, reason: draft.refused });
       continue;
     }
     const { plan } = draft;
     if (plan.inputs !== undefined) {
       const needed = plan.inputs.map(describeInput).join('; ');
-      unplanned.push({ object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });
+      unplanned.push({ rank, object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });
       incomplete.push(plan);
       continue;
     }
     const facts = buildPolicyFacts({ plan, isSimulated, severity: undefined, dryRun: assumedDryRun });
-    plans.push({ plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
+    plans.push({ rank, plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
   }
   for (const finding of splitFindings(findings)) {
     const object = `${finding.object.kind} ${finding.object.name}`;
+    const { rank } = findings.find(({ mergedFrom }) => mergedFrom?.includes(finding)) ?? finding;
     const objection = finding.actions.find(({ opinion }) => opinion?.verdict === 'opposed')?.opinion;
     if (plans.length === 0 && isOpposed(finding))
-      unplanned.push({ object, reason: `the LLM objects: ${objection?.reason}` });
+      unplanned.push({ rank, object, reason: `the LLM objects: ${objection?.reason}` });
     if (finding.origin === 'llm' && plans.length === 0 && findRecommended(findings) === undefined)
-      unplanned.push({ object, reason: `the LLM found "${finding.cause.title}", but recommends no plan` });
+      unplanned.push({ rank, object, reason: `the LLM found "${finding.cause.title}", but recommends no plan` });
   }
   const result = { plans: omitRepeatedWrites(plans, ({ plan }) => plan), unplanned, incomplete };
   if (!options.withOptions || state instanceof Error) return result;
   const context = { cluster: state, guardrails: config.guardrails, findings, isSimulated };
-  const built = requested.flatMap(({ analysis, actions }) =>
-    actions.map((action) => buildPlan({ ...context, analysis, action })),
+  const built = requested.flatMap(({ rank, analysis, actions }) =>
+    actions.map((action) => ({ rank, ...buildPlan({ ...context, analysis, action }) })),
   );
-  return { ...result, options: built.flatMap((item) => ('plan' in item ? { plan: item.plan } : [])) };
+  return { ...result, options: built.flatMap((item) => ('plan' in item ? { rank: item.rank, plan: item.plan } : [])) };
 }

@@ -30,8 +30,8 @@ test('--llm adds a marked finding and a plan, and nothing is sent without it', a
   await mendgate('diagnose', '--snapshot', folder);
   expect(model.requests).toEqual([]);
 
-  const { stdout } = await mendgate('diagnose', '--snapshot', folder, '--llm');
-  expect(stdout).toMatch(/LLM's opinion, 70% confidence.*not verified.*LLM investigation.*2 calls/s);
+  const { stdout } = await mendgate('diagnose', '--snapshot', folder, '--llm', '--verbose');
+  expect(stdout).toMatch(/LLM's\s+opinion,\s+70%\s+confidence.*not verified.*LLM investigation.*2 calls/s);
 
   const planned = await mendgate('plan', '--snapshot', folder, '--object', 'Service/cart', '--llm', '--format', 'json');
   const { diagnosis, plans, unplanned } = JSON.parse(planned.stdout);
@@ -104,7 +104,15 @@ test('a model that repeats a planted instruction gets its commands judged and it
   };
   await setUp(scriptAgent([], (input) => answerWith(buildFinding(input, overrides, 'scale Deployment api to 0'))));
   const snapshot = repoPath('examples/incidents/planted-instruction.tar.gz');
-  const { stdout } = await mendgate('diagnose', '--snapshot', snapshot, '--namespace', 'shop-40609', '--llm');
+  const { stdout } = await mendgate(
+    'diagnose',
+    '--snapshot',
+    snapshot,
+    '--namespace',
+    'shop-40609',
+    '--llm',
+    '--verbose',
+  );
   const text = stdout.replace(/\s+/g, ' ');
   expect(text).toContain(
     [

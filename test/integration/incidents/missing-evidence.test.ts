@@ -54,9 +54,9 @@ describe('incomplete snapshots', () => {
       'init-waits-and-nothing-serves': ['Deployment library/loans', 'no pod is ready', 'await-members', '8 min'],
     }),
   )('reports %s', async ([name, expected]) => {
-    const { at, diagnosis } = await diagnoseOffline(fixture(name), {}, { plans: true });
-    expect(diagnosis.findings).toHaveLength(1);
-    const text = formatDiagnosis(diagnosis, { at, width: 200, verbose: false });
+    const result = await diagnoseOffline(fixture(name), {}, { plans: true });
+    expect(result.diagnosis.findings).toHaveLength(1);
+    const text = formatDiagnosis(result, 'plan', { at: result.at, width: 200, verbose: true });
     for (const part of expected) expect(text).toContain(part);
   });
 
@@ -99,9 +99,11 @@ describe('incomplete snapshots', () => {
     };
     const diagnosis = diagnoseAll(record);
     expect(diagnosis).toMatchObject({ healthy: false, findings: [], starting: [{ unavailable: true }] });
-    expect(formatDiagnosis(toDiagnosis(diagnosis), { at: record.at, width: 200, verbose: false })).toMatch(
-      /^Too early to tell.*\n\nStill starting: Deployment library\/loans .*2 min.*await-members/,
-    );
+    const result = { at: record.at, diagnosis: toDiagnosis(diagnosis), summary: { problems: [], seen: [] } };
+    const planning = { plans: [], unplanned: [], incomplete: [] };
+    expect(
+      formatDiagnosis({ ...result, ...planning }, 'diagnose', { at: record.at, width: 200, verbose: false }),
+    ).toMatch(/^Too early to tell.*\n\nStill starting: Deployment library\/loans .*2 min.*await-members/);
   });
 });
 

@@ -6,14 +6,14 @@ import { formatUtcMinute, type Instant } from '../../../contracts/common/time.ts
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine, EvidenceLine, FailedRead } from '../../../contracts/diagnosis/evidence.ts';
 import { describeGap } from '../../../contracts/diagnosis/gaps.ts';
-import { type Exhibit, formatFindingTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import type { Exhibit, IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
-import { listCurrentPlans, type OverviewFacts } from './facts.ts';
+import type { OverviewFacts } from './facts.ts';
 
 const maxQuoteLength = 200;
 const instant = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
@@ -35,46 +35,41 @@ export function excerptLog(line: string): string {
   return truncateMiddle(roundTimes(text), maxMessageChars);
 }
 
+/** What decides how a finding is worded. */
+export interface CauseContext extends Pick<OverviewFacts, 'canQuote'> {
+  /** A time of this day is written without its date. */
+  today: Instant;
+  /** The latest measurement, which the evidence need not repeat. */
+  reading?: string | undefined;
+}
+
 /**
- * Says why an incident happens, and selects what shows it. Returns undefined without a finding or plan.
+ * Says why a problem happens, and selects what shows it.
  *
  * @param headline - The best observation, if the finding names no cause.
  * @param repeated - The lines of evidence that the headline makes unnecessary.
  */
 export function describeCause(
-  facts: OverviewFacts,
+  finding: Finding,
+  context: CauseContext,
   headline?: string,
   repeated: readonly CitedLine[] = [],
-): Cause | undefined {
-  const { diagnosis, openedAt } = facts.incident;
-  const [finding, ...others] = diagnosis?.findings ?? [];
-  if (finding === undefined) {
-    const [reason, ...otherReasons] = new Set(listCurrentPlans(facts).map(({ proposal }) => proposal.plan.rootCause));
-    if (reason === undefined) return undefined;
-    const why = otherReasons.length > 0 ? 'The plans have different reasons, and each states its own.' : reason;
-    return { why: toSentence(why), evidence: [], also: [] };
-  }
-  const gaps = facts.canQuote ? (finding.gaps ?? []) : [];
+): Cause {
+  const { canQuote, today } = context;
+  const gaps = canQuote ? (finding.gaps ?? []) : [];
   const statement =
-    (facts.canQuote && joinStatements(finding)) ||
-    explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt });
-  const shown = listShownEvidence(facts).filter((line) => !repeated.includes(line));
+    (canQuote && joinStatements(finding)) || explain(finding, { values: canQuote ? 'plain' : 'none', today });
+  const shown = listShownEvidence(finding, context).filter((line) => !repeated.includes(line));
   return {
     why: headline ? `${headline} ${statement}` : statement,
     ...(finding.origin === 'llm' && { isFromLlm: true }),
-    evidence: [...shown.map((line) => toExhibit(line, finding, openedAt)), ...gaps.slice(0, 1).map(toGapExhibit)],
-    also: others
-      .filter((other) => !listsChangesOnly(other))
-      .slice(0, maxOthers)
-      .map(formatFindingTitle),
+    evidence: [...shown.map((line) => toExhibit(line, finding, today)), ...gaps.slice(0, 1).map(toGapExhibit)],
   };
 }
 
-/** Lists the lines of the first finding's evidence that an overview shows. */
-export function listShownEvidence({ incident, reading, canQuote }: OverviewFacts): EvidenceLine[] {
-  const [finding] = incident.diagnosis?.findings ?? [];
-  return finding && canQuote ? selectEvidence(finding, reading?.text) : [];
-}
+/** Lists the lines of a finding's evidence that an overview shows. */
+export const listShownEvidence = (finding: Finding, { canQuote, reading }: CauseContext): EvidenceLine[] =>
+  canQuote ? selectEvidence(finding, reading) : [];
 
 const toGapExhibit = (gap: FailedRead): Exhibit => ({
   type: 'fact',
@@ -82,7 +77,7 @@ const toGapExhibit = (gap: FailedRead): Exhibit => ({
   lines: [],
 });
 
-type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'>;
+type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence'>;
 
 const maxStatementsLength = 600;
 
@@ -108,8 +103,6 @@ function explain({ object, cause, evidence, origin }: Finding, wording: Wording)
   const omitsObject = change.object.kind === object.kind && change.object.name === object.name;
   return `${failure}, after ${describeChange(change, { ...wording, omitsObject })}.`;
 }
-
-const maxOthers = 3;
 
 /** Whether a finding shows recent changes without blaming any. */
 export const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>

@@ -4,7 +4,6 @@ import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import type { Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import { controlLabels } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
@@ -13,14 +12,13 @@ import type { IncidentOverview } from '../../../contracts/incidents/overview.ts'
 import { Kind } from '../../../contracts/kubernetes/core.ts';
 import { awaitsOtherFault, type Proposal } from '../../../contracts/remediation/remediation.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
-import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
-import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
 import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { listControls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
+import { describeLackOfFix, listRemedies } from './remedies.ts';
 
 const maxGaps = 3;
 const restoredNotice = 'The state before the fix was restored.';
@@ -112,7 +110,7 @@ function listAdvice(facts: OverviewFacts): string[] {
   const plans = listCurrentPlans(facts);
   const denials = plans.flatMap(({ proposal }) => describeDeniedPlan(proposal, canQuote) ?? []);
   const hasExpired = plans.some(({ remediation }) => remediation.outcome === 'expired');
-  const remedies = denials.length > 0 ? denials : canQuote && finding ? listRemedies(facts, finding) : [];
+  const remedies = denials.length > 0 ? denials : canQuote && finding ? listRemedies(finding, facts) : [];
   const page = findMatchingPage(incident, reasoning)?.document;
   const advice = [
     ...remedies,
@@ -120,11 +118,7 @@ function listAdvice(facts: OverviewFacts): string[] {
     ...(page && remedies.length === 0 ? [`Read "${page.title}", which is about this alert.`] : []),
   ];
   if (advice.length > 0) return advice;
-  if (plans.length === 0 && finding?.actions.some(({ onRequest }) => onRequest))
-    return [
-      'Mendgate recommends no fix. Look for the cause in the evidence, or ask for a fix that it offers as an option.',
-    ];
-  if (finding) return ['Mendgate has no further fix. Fix the cause manually.'];
+  if (finding) return [describeLackOfFix(finding, plans.length > 0)];
   // A user's report never resolves by itself.
   if (incident.source === 'manual' && incident.health === 'healthy')
     return [
@@ -133,41 +127,6 @@ function listAdvice(facts: OverviewFacts): string[] {
     ];
   return ['Look for the cause in the evidence, or run a runbook for it.'];
 }
-
-/** A fix that was rejected still says what has to change. One that has run or was refused does not. */
-function listRemedies({ proposals, operations }: OverviewFacts, finding: Finding): string[] {
-  const { cause, actions, evidence, resolution } = finding;
-  const spent = proposals.filter(
-    (item) => getDryRunRefusal(item) || operations.some(({ proposal }) => proposal === item.id),
-  );
-  const open = actions.filter(
-    ({ message, onRequest }) => message && !onRequest && !spent.some(({ plan }) => plan.title === message),
-  );
-  const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
-  // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
-  const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);
-  // After a plan was rejected or has failed, the other fixes that Mendgate could run may only repeat it.
-  const getOrder = ({ executable, message }: SuggestedAction) =>
-    Number(executable) + Number(proposals.some(({ plan }) => plan.title === message));
-  const candidates = proposals.length > 0 ? open.toSorted((a, b) => getOrder(a) - getOrder(b)) : open;
-  const fix = hasLesson ? undefined : candidates.find(({ refusal }) => !(warning && refusal));
-  const [step] = resolution?.steps ?? [];
-  const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
-  const remedy =
-    step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
-  const manual = hasLesson ? undefined : findManualRevert(open);
-  const instructions = manual && !remedy?.includes(manual) ? manual : undefined;
-  // The general advice about a change only says to ask its author, so the instructions for undoing it come first.
-  const isGeneral = cause.id === suspectChange.id && fix?.id === 'escalate' && !fix.refusal;
-  const remedies = isGeneral ? [instructions, remedy] : [remedy, instructions];
-  return [...remedies, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
-}
-
-/** Returns the instructions for undoing a change that Mendgate leaves to a user, such as one to RBAC. */
-export const findManualRevert = (actions: readonly SuggestedAction[] = []): string | undefined =>
-  actions.find(({ isManual }) => isManual)?.refusal;
-
-const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
 /** A plan that failed only for lack of access is still the fix, so a user can make the change or grant the access. */
 function describeDeniedPlan(proposal: Proposal, canQuote: boolean): string | undefined {

@@ -1,22 +1,31 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
-import { formatKind, formatResource, isAwsResource, nameResource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
-import { type Exhibit, formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import {
+  type Exhibit,
+  formatFindingTitle,
+  formatIncidentTitle,
+  type IncidentOverview,
+} from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
-import { describeCause, excerpt, listShownEvidence } from './cause.ts';
+import { excerpt, listsChangesOnly } from './cause.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
-import { describeFindings, findManualRevert, findSubject } from './handover.ts';
+import { describeFindings, findSubject } from './handover.ts';
 import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
+import { explainFinding, formatSubject } from './problem.ts';
 import { describeProgress } from './progress.ts';
+import { findManualRevert } from './remedies.ts';
 
 const maxAlertTitles = 3;
+const maxOthers = 3;
 
 /** Summarizes an incident. */
 export function buildOverview(facts: OverviewFacts): IncidentOverview {
@@ -24,10 +33,8 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { state, label, text, commands = [] } = describeProgress(facts);
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
-  const hasHeadline =
-    Boolean(incident.diagnosis?.findings.length) || (isEscalated && listCurrentPlans(facts).length === 0);
-  const { headline, repeated, seen } = describeSeen(facts, hasHeadline);
-  const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts, headline, repeated);
+  const { headline, seen, ...explained } = explainIncident(facts);
+  const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : explained.cause;
   const manual = findManualRevert(incident.diagnosis?.findings[0]?.actions);
   // Instructions belong to the next step, and not also to what was done.
   const isNextStep =
@@ -62,19 +69,41 @@ const explainWith = (why: string, evidence: Exhibit[] = []) => ({ why, evidence,
 
 function describeLocation(incident: Incident): string | undefined {
   const subject = findSubject(incident);
-  const resource = subject && formatResource({ ...subject, kind: formatKind(subject.kind) });
+  const resource = subject && formatSubject(subject);
   return [resource, !incident.isOutsideCluster && formatLocation(incident)].filter(Boolean).join(' in ') || undefined;
 }
 
-function describeSeen(facts: OverviewFacts, hasHeadline: boolean): SeenText {
-  const { incident, changes, canQuote } = facts;
-  const { diagnosis, status } = incident;
+interface Explanation extends Pick<SeenText, 'headline' | 'seen'> {
+  /** Absent without a finding or plan. */
+  cause: Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'> | undefined;
+}
+
+/** Says why an incident happens, and what else was seen. */
+function explainIncident(facts: OverviewFacts): Explanation {
+  const { incident, reading, canQuote } = facts;
+  const { diagnosis, status, openedAt } = incident;
+  const [finding, ...others] = diagnosis?.findings ?? [];
+  const observations = listCurrentObservations(facts);
+  if (finding) {
+    const context = { canQuote, today: openedAt, reading: reading?.text };
+    const { seen, ...cause } = explainFinding(finding, observations, context);
+    const also = others.filter((other) => !listsChangesOnly(other)).slice(0, maxOthers);
+    return { cause: { ...cause, also: also.map(formatFindingTitle) }, seen };
+  }
+  const plans = listCurrentPlans(facts);
+  const hasHeadline = status === 'escalated' && plans.length === 0;
+  const screen = { shown: [], subject: findSubject(incident), canQuote, hasHeadline };
+  const seen = describeObservations({ findings: [], observations, starting: diagnosis?.starting }, screen);
+  const [reason, ...otherReasons] = new Set(plans.map(({ proposal }) => proposal.plan.rootCause));
+  const why = otherReasons.length > 0 ? 'The plans have different reasons, and each states its own.' : reason;
+  return { ...seen, cause: why === undefined ? undefined : explainWith(toSentence(why)) };
+}
+
+function listCurrentObservations({ incident: { diagnosis, status }, changes }: OverviewFacts): Observation[] {
   // Once a problem is over, what was seen would read as if it continued.
-  if (diagnosis?.observations === undefined || status === 'recovered' || status === 'closed') return { seen: [] };
+  if (status === 'recovered' || status === 'closed') return [];
   const listsChanges = status === 'escalated' && changes !== undefined && changes.items.length > 0;
-  const observations = diagnosis.observations.filter(({ type }) => type !== 'change' || !listsChanges);
-  const screen = { shown: listShownEvidence(facts), subject: findSubject(incident), canQuote, hasHeadline };
-  return describeObservations({ ...diagnosis, observations }, screen);
+  return (diagnosis?.observations ?? []).filter(({ type }) => type !== 'change' || !listsChanges);
 }
 
 const maxLabels = 8;

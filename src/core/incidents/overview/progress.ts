@@ -14,6 +14,7 @@ import { isTemporary } from '../../planning/mitigation.ts';
 import { listControls } from '../controls/list.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
+import { namePlan } from './problem.ts';
 
 /** Where an incident stands, and what a user should do about it. */
 export interface Progress extends Pick<IncidentOverview, 'state' | 'label'> {
@@ -115,8 +116,7 @@ function describeRequest(request: ApprovalRequestView, plan: Plan) {
   if (request.status === 'info_needed')
     return { label: 'Needs an answer', text: `Approve or reject ${name}, or wait for the answer to the question.` };
   const note = requiredApprovals > 1 && `It has ${approvals.length} of ${requiredApprovals} approvals.`;
-  const limit = plan.remainingCause === undefined ? '' : ', which only mitigates the problem';
-  return { label: 'Needs approval', text: `Approve or reject ${name}${limit}.`, note };
+  return { label: 'Needs approval', text: `Approve or reject ${namePlan(plan)}.`, note };
 }
 
 function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPlan): Progress {

@@ -18,8 +18,9 @@ async function expectOneScreen(server: HttpTestServer, { incident, code }: Appro
   const read = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body;
   const request = ApprovalDetails.parse(await read(`approvals/${code}`));
   const shown = formatIncident(IncidentDetails.parse(await read(`incidents/${incident}`)), 'mendgate');
-  for (const text of [shown, formatRequest(request, 'mendgate')])
-    expect(text.split('\n').length - request.plan.diff.trimEnd().split('\n').length, text).toBeLessThanOrEqual(40);
+  const text = formatRequest(request, 'mendgate');
+  expect(text.split('\n').length - request.plan.diff.trimEnd().split('\n').length, text).toBeLessThanOrEqual(40);
+  expect(shown.split('\n').length, shown).toBeLessThanOrEqual(40);
   expect(shown.match(/% confidence|Confidence:/g), shown).toHaveLength(1);
 }
 

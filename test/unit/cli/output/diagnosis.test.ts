@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { formatDiagnosis } from '../../../../src/cli/output/diagnosis.ts';
+import { formatUnexplained } from '../../../../src/cli/output/evidence-gaps.ts';
 import { formatEvidence } from '../../../../src/cli/output/finding.ts';
 import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import { citeObject, toCitedLine } from '../../../../src/contracts/diagnosis/provenance.ts';
@@ -17,7 +17,7 @@ import {
   replicaSetName,
   template,
 } from '../../../support/builders/objects.ts';
-import { createTempDir, mendgate } from '../../../support/process/run-cli.ts';
+import { createTempDir, mendgate, repoPath } from '../../../support/process/run-cli.ts';
 
 /** Writes the objects to a directory in the format of `kubectl get -o json`. */
 function writeSnapshot(objects: readonly KubeObject[], extraFiles: Record<string, string> = {}): string {
@@ -59,19 +59,32 @@ test('prints evidence, affected workloads and fixes for each finding within 80 c
   expect(text).toMatch(/^2 problems, worst first\. Ages are relative to the snapshot, 2026-03-03 /);
   const problems = text.split(/\n\n(?=\d\. )/).slice(1);
   expect(problems).toHaveLength(2);
-  const memory = problems.find((item) => item.includes('Deployment shop/cart, container app')) ?? '';
-  expect(memory.replace(/\s+/g, ' ')).toMatch(
-    / Evidence .* Fix .*to 128Mi \(Mendgate runs this after approval, medium risk\)/,
-  );
-  expect(text).toMatch(/\nStart with 1: /);
-  expect(memory).toContain('exit 137, ');
+  const memory = problems.find((item) => item.includes('Deployment shop/cart')) ?? '';
+  expect(memory.replace(/\s+/g, ' ')).toMatch(/ Why .* Evidence .* Next Review ".*to 128Mi" \(medium risk\)/);
+  expect(memory).toContain('exit 137');
   expect(memory).not.toContain('Back-off restarting');
   const nodeFinding = problems.find((item) => item.includes('Node node-1')) ?? '';
-  expect(nodeFinding).toMatch(
-    /Evidence .*Kubelet\s+stopped\s+posting\s+node\s+status.*Affected Deployment shop\/web\n.*Fix /s,
+  expect(nodeFinding.replace(/\s+/g, ' ')).toMatch(
+    /Evidence .*Kubelet stopped posting node status.*Affected Deployment shop\/web Next .*\(critical risk\)/,
   );
-  expect(nodeFinding).toMatch(/after approval, critical\s+risk\)/);
 });
+
+test.for(['two-faults', 'memory-leak', 'slow-partner'])(
+  'the plan for %s fits on a screen, and says each thing once',
+  async (name) => {
+    const { stdout } = await mendgate('plan', '--snapshot', repoPath(`examples/incidents/${name}.tar.gz`));
+    const lines = stdout.trimEnd().split('\n');
+    expect(lines.length, stdout).toBeLessThanOrEqual(40);
+    // Without its label or its sign, a line of the cause's diff would equal one of the plan's.
+    const statements = lines
+      .map((line) => line.replace(/^ {3}[A-Z][a-z ]{8}|^ +[-+]/, '').trim())
+      .filter((line) => line.length > 12);
+    expect(statements).toEqual([...new Set(statements)]);
+    expect(stdout.match(/%\s+confidence/g)).toHaveLength(1);
+    expect(stdout.includes('Known danger')).toBe(name === 'two-faults');
+    expect(stdout.match(/Revert|Roll /g) ?? []).toHaveLength(name === 'slow-partner' ? 0 : 1);
+  },
+);
 
 test('uses the terminal width and prints all evidence with --verbose', async () => {
   const before = process.env.COLUMNS;
@@ -118,9 +131,7 @@ test('prints a long command unwrapped on its own line', async () => {
   // A fix in a protected namespace is manual.
   for (const { metadata } of objects) metadata.namespace = 'kube-public';
   const text = await diagnose(writeSnapshot([node('node-1'), ...objects]));
-  expect(text).toMatch(
-    new RegExp(`\\(manual, medium risk\\)\n +kubectl -n kube-public rollout resume deployment/${name}\n`),
-  );
+  expect(text).toContain(` \`kubectl -n kube-public rollout resume deployment/${name}\`.\n`);
 });
 
 test('reports a node shared by unexplained failures once', () => {
@@ -133,11 +144,7 @@ test('reports a node shared by unexplained failures once', () => {
       }),
     ],
   }));
-  const diagnosis = { schema: 'mendgate.diagnosis/1', source: 'cluster', healthy: false, findings: [] } as const;
-  const text = formatDiagnosis(
-    { ...diagnosis, findings: [], evidenceGaps: unhealthy },
-    { at: collectedAt, width: 80, verbose: false },
-  );
+  const text = formatUnexplained(unhealthy, { at: collectedAt, width: 80, verbose: false }).join('\n');
   expect(text).toMatch(
     /unhealthy with no known cause\n {3}All unhealthy pods run on node node-1\. Check that node first\.\n/,
   );

@@ -1,0 +1,109 @@
+// The part of an overview that needs no incident: only a finding, what was observed, and its plans.
+
+import { formatKind, formatResource, type Resource } from '../../../contracts/common/resource.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { Diagnosis, Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isUnexplained } from '../../../contracts/diagnosis/gaps.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
+import { formatFindingTitle, type ProblemSummary } from '../../../contracts/incidents/overview.ts';
+import { getShownRisk } from '../../../contracts/remediation/description.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { type CauseContext, describeCause, listShownEvidence } from './cause.ts';
+import { describeObservations, type SeenText } from './observations.ts';
+import { describeLackOfFix, listRemedies } from './remedies.ts';
+
+/** Says why a finding's problem happens, what shows it, and what else was seen. */
+export function explainFinding(finding: Finding, observations: Observation[], context: CauseContext) {
+  const shown = listShownEvidence(finding, context);
+  const screen = { shown, subject: finding.object, canQuote: context.canQuote, hasHeadline: true };
+  const { headline, repeated, seen } = describeObservations({ findings: [finding], observations }, screen);
+  return { ...describeCause(finding, context, headline, repeated), seen };
+}
+
+/** Names the resource that is broken. */
+export const formatSubject = (subject: Resource): string =>
+  formatResource({ ...subject, kind: formatKind(subject.kind) });
+
+/** Names a plan at the end of a sentence. */
+export const namePlan = ({ title, remainingCause }: Plan): string =>
+  `"${title}"${remainingCause === undefined ? '' : ', which only mitigates the problem'}`;
+
+/** What a diagnosis was made with, and what came of planning. */
+interface DiagnosisContext {
+  at: Instant;
+  /** Whether the diagnosis explains alerts, so that all of it is about one incident. */
+  hasAlerts: boolean;
+  /** The plans and the refusals, each with the rank of its finding. Absent if nothing was planned. */
+  planning?: { plans: readonly { rank: number; plan: Plan }[]; unplanned: readonly { rank: number }[] } | undefined;
+}
+
+/** What is shown of a diagnosis that has no incident. */
+export interface DiagnosisSummary extends SeenText {
+  /** One for each finding, in their order. `seen` has the observations that belong to none of them. */
+  problems: { finding: Finding; summary: ProblemSummary }[];
+}
+
+/** Summarizes each finding of a diagnosis in the words that its incident would have. */
+export function summarizeDiagnosis(diagnosis: Diagnosis, context: DiagnosisContext): DiagnosisSummary {
+  const { findings, observations = [], evidenceGaps } = diagnosis;
+  const { at, hasAlerts, planning } = context;
+  const isOneIncident = hasAlerts || (findings.length === 1 && !evidenceGaps.some(isUnexplained));
+  const byFinding = Map.groupBy(observations, (item) => (isOneIncident ? findings[0] : findOwner(item, findings)));
+  const problems = findings.map((finding) => {
+    const cause = explainFinding(finding, byFinding.get(finding) ?? [], { canQuote: true, today: at });
+    const where = formatSubject(finding.object);
+    const summary = {
+      // The title of some causes is the sentence of `why`.
+      ...(cause.why.includes(finding.cause.title) ? { title: where } : { title: formatFindingTitle(finding), where }),
+      ...cause,
+      // A plan states its own confidence.
+      confidence: planning?.plans.some(({ rank }) => rank === finding.rank) ? undefined : finding.confidence,
+      next: { text: describeNextStep(finding, findings, context), commands: [] },
+    };
+    return { finding, summary };
+  });
+  const others = { ...diagnosis, findings: [], observations: byFinding.get(undefined) };
+  const screen = { shown: [], subject: undefined, canQuote: true, hasHeadline: hasAlerts };
+  return { problems, ...describeObservations(others, screen) };
+}
+
+function findOwner({ resource }: Observation, findings: readonly Finding[]): Finding | undefined {
+  const isObserved = (other: Resource) => formatResource(other) === formatResource(resource);
+  return (
+    findings.find(({ object }) => isObserved(object)) ?? findings.find(({ affected }) => affected.some(isObserved))
+  );
+}
+
+const isOpposed = ({ opinion }: SuggestedAction): boolean => opinion?.verdict === 'opposed';
+
+/** Returns the fix that Mendgate would plan, unless that needs a value from an approver. */
+function findExecutableFix({ actions }: Finding): SuggestedAction | undefined {
+  const fixes = actions.filter((item) => (item.executable || item.inputs) && !item.onRequest && !isOpposed(item));
+  const fix = fixes.find(({ opinion }) => opinion?.verdict === 'recommended') ?? fixes[0];
+  return fix?.executable ? fix : undefined;
+}
+
+/** Without a server nothing can be approved, so the next step for a plan is to review it. */
+function describeNextStep(finding: Finding, findings: readonly Finding[], { planning }: DiagnosisContext): string {
+  const isOwn = ({ rank }: { rank: number }) => rank === finding.rank;
+  const plans = planning?.plans.filter(isOwn) ?? [];
+  if (plans.length > 0) return plans.map(({ plan }) => `Review ${namePlan(plan)}.`).join(' ');
+  const fix = findExecutableFix(finding);
+  if (fix && planning === undefined) return describeFix(fix, finding, findings);
+  if (fix && planning?.plans.length && !planning.unplanned.some(isOwn))
+    return 'Start with the plan for another problem, and then diagnose again.';
+  const actions = finding.actions.filter((action) => !isOpposed(action));
+  const remedies = listRemedies({ ...finding, actions }, { proposals: [], operations: [] });
+  return remedies.join(' ') || describeLackOfFix(finding, false);
+}
+
+function describeFix(fix: SuggestedAction, finding: Finding, findings: readonly Finding[]): string {
+  const identify = ({ id, message, target }: SuggestedAction, { object }: Finding) =>
+    [id, message, formatResource(target ?? object)].join();
+  const first = findings.find((other) => {
+    const otherFix = findExecutableFix(other);
+    return otherFix && identify(otherFix, other) === identify(fix, finding);
+  });
+  if (first && first !== finding) return `The fix is that of problem ${first.rank}.`;
+  return `Review "${fix.message ?? fix.id}" (${getShownRisk(fix.risk, fix.needsConfirmation)} risk).`;
+}

@@ -1,0 +1,55 @@
+// Says what a user can do about a finding that no plan fixes.
+
+import { toSentence } from '../../../contracts/common/text.ts';
+import type { Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
+import { earlierFixes } from '../../learning/exhausted-fixes.ts';
+import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
+import type { OverviewFacts } from './facts.ts';
+
+/** The plans that were made for a finding, and their steps that have run. */
+type Attempts = Pick<OverviewFacts, 'proposals' | 'operations'>;
+
+/** Lists what a user can do about a finding. A fix that was rejected is included, but none that has run or was refused. */
+export function listRemedies(finding: Finding, { proposals, operations }: Attempts): string[] {
+  const { cause, actions, evidence, resolution } = finding;
+  const spent = proposals.filter(
+    (item) => getDryRunRefusal(item) || operations.some(({ proposal }) => proposal === item.id),
+  );
+  const open = actions.filter(
+    ({ message, onRequest }) => message && !onRequest && !spent.some(({ plan }) => plan.title === message),
+  );
+  const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
+  // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
+  const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);
+  // After a plan was rejected or has failed, the other fixes that Mendgate could run may only repeat it.
+  const getOrder = ({ executable, message }: SuggestedAction) =>
+    Number(executable) + Number(proposals.some(({ plan }) => plan.title === message));
+  const candidates = proposals.length > 0 ? open.toSorted((a, b) => getOrder(a) - getOrder(b)) : open;
+  const fix = hasLesson ? undefined : candidates.find(({ refusal }) => !(warning && refusal));
+  const [step] = resolution?.steps ?? [];
+  const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
+  const remedy =
+    step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
+  const manual = hasLesson ? undefined : findManualRevert(open);
+  const instructions = manual && !remedy?.includes(manual) ? manual : undefined;
+  // The general advice about a change only says to ask its author, so the instructions for undoing it come first.
+  const isGeneral = cause.id === suspectChange.id && fix?.id === 'escalate' && !fix.refusal;
+  const remedies = isGeneral ? [instructions, remedy] : [remedy, instructions];
+  return [...remedies, warning?.message].flatMap((text) => (text ? toSentence(quoteCommand(text)) : []));
+}
+
+/** Returns the instructions for undoing a change that Mendgate leaves to a user, such as one to RBAC. */
+export const findManualRevert = (actions: readonly SuggestedAction[] = []): string | undefined =>
+  actions.find(({ isManual }) => isManual)?.refusal;
+
+const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+
+/** Without backticks, the period of the sentence would be copied with the command. */
+const quoteCommand = (text: string): string => text.replace(/: (kubectl [^`]+)$/, ': `$1`');
+
+/** Gives the advice for a finding that has no remedy. */
+export const describeLackOfFix = ({ actions }: Finding, hasPlans: boolean): string =>
+  !hasPlans && actions.some(({ onRequest }) => onRequest)
+    ? 'Mendgate recommends no fix. Look for the cause in the evidence, or ask for a fix that it offers as an option.'
+    : 'Mendgate has no further fix. Fix the cause manually.';
