@@ -3,7 +3,7 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
-import { fillTemplate } from '../planning/runbooks/template.ts';
+import { fillTemplate, type Variables } from '../planning/runbooks/template.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { type CheckedPage, type Omission, selectChecks, sessionObstacle } from './checks.ts';
@@ -40,10 +40,16 @@ const getSectionName = ({ title, document }: Chunk): string =>
 /**
  * Drafts a page without an LLM. The read-only commands that could run as written become steps, and the others are listed
  * for the reviewer to select. Returns undefined if there is no such step.
+ *
+ * @param incident - The variables of the incident for which the page is drafted.
  */
-export function buildFromPage(chunks: readonly Chunk[], guard: CommandGuard): DraftBody | undefined {
+export function buildFromPage(
+  chunks: readonly Chunk[],
+  guard: CommandGuard,
+  incident: Variables,
+): DraftBody | undefined {
   const { commands, isComplete } = listCommands(chunks, guard);
-  const page = selectChecks(commands, guard);
+  const page = selectChecks(commands, guard, incident);
   const { checks, omissions } = page;
   // A step that only computes a variable tells the reader nothing.
   const first = checks.find(({ fields }) => fields.outputs === undefined);

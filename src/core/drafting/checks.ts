@@ -1,9 +1,11 @@
 // Selects the commands of a page that a draft runs without an LLM: those that read something and could run as written.
 
 import type { RunbookStep } from '../../contracts/runbooks/definition.ts';
+import { resolveParameters } from '../planning/runbooks/parameters.ts';
+import { attempt, type Variables } from '../planning/runbooks/template.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import type { PageCommand } from './commands.ts';
-import { listAnswerCodes, usesCluster } from './programs.ts';
+import { usesCluster } from './programs.ts';
 import { type PreparedCommand, prepareCommand } from './runnable.ts';
 import { listFreeVariables } from './syntax.ts';
 
@@ -31,19 +33,32 @@ export const sessionObstacle = 'It may need the shell or tunnel that an earlier 
 
 /** With their passages, the steps and the omissions of a draft must fit in one stored item. */
 const maxChecks = 19;
+/**
+ * A failed step ends the run, but a check only informs. That an object is missing, a search has no match or a unit has
+ * stopped is an answer too, and programs report such answers with the lowest exit codes.
+ */
+const answerCodes = [0, 1, 2, 3, 4];
 
 /**
  * Selects the steps of a page. Commands for the cluster are preferred, because a page does not mark on which node or in
  * which container its other commands run.
+ *
+ * @param incident - The variables that fill parameters. A step may need no other value.
  */
-export function selectChecks(commands: readonly PageCommand[], guard: CommandGuard): CheckedPage {
-  const anywhere = selectForPlace(commands, guard, undefined);
+export function selectChecks(commands: readonly PageCommand[], guard: CommandGuard, incident: Variables): CheckedPage {
+  const anywhere = selectForPlace(commands, guard, incident, undefined);
   const place = anywhere.places.includes('cluster') ? 'cluster' : (anywhere.places[0] ?? 'host');
-  const { checks, omissions } = new Set(anywhere.places).size > 1 ? selectForPlace(commands, guard, place) : anywhere;
+  const { checks, omissions } =
+    new Set(anywhere.places).size > 1 ? selectForPlace(commands, guard, incident, place) : anywhere;
   return { place, checks, omissions };
 }
 
-function selectForPlace(commands: readonly PageCommand[], guard: CommandGuard, place: Place | undefined) {
+function selectForPlace(
+  commands: readonly PageCommand[],
+  guard: CommandGuard,
+  incident: Variables,
+  place: Place | undefined,
+) {
   const checks: Check[] = [];
   const omissions: Omission[] = [];
   const places: Place[] = [];
@@ -57,6 +72,8 @@ function selectForPlace(commands: readonly PageCommand[], guard: CommandGuard, p
     if (isInSession) return sessionObstacle;
     if (listFreeVariables(code).some(({ name }) => missing.has(name)))
       return 'It needs the output of a left-out command.';
+    const unfilled = listUnfilled(prepared, incident);
+    if (unfilled.length > 0) return `The alert has no value for ${unfilled.join(' and ')}.`;
     if (place !== undefined && getPlace(prepared) !== place) return 'It needs another connection than the steps.';
     return checks.length < maxChecks ? undefined : 'The draft has too many steps.';
   }
@@ -82,15 +99,18 @@ function selectForPlace(commands: readonly PageCommand[], guard: CommandGuard, p
   return { checks, omissions, places };
 }
 
+/** Parameters are asked for before the first step, although a page usually means a value that one of its steps reveals. */
+function listUnfilled({ parameters }: PreparedCommand, incident: Variables): string[] {
+  const result = attempt(() => resolveParameters(parameters, {}, incident).missing.map(({ name }) => name));
+  return 'value' in result ? result.value : Object.keys(parameters);
+}
+
 function getPlace({ command, calls }: PreparedCommand): Place {
   if (command.sql !== undefined) return 'database';
   return calls.some(usesCluster) ? 'cluster' : 'host';
 }
 
-function toFields({ command, calls }: PreparedCommand, variable: string | undefined): Check['fields'] {
+function toFields({ command }: PreparedCommand, variable: string | undefined): Check['fields'] {
   if (variable !== undefined) return { ...command, outputs: { [variable]: 'result.stdout.trim()' } };
-  // A failed step ends the run, but a search without a match has not failed.
-  const last = calls.at(-1);
-  const successCodes = last && listAnswerCodes(last);
-  return { ...command, ...(successCodes && { successCodes }) };
+  return command.run === undefined ? command : { ...command, successCodes: [...answerCodes] };
 }

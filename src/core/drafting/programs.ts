@@ -83,9 +83,3 @@ export const readsState = (call: ProgramCall): boolean =>
 
 /** Whether a call goes to the Kubernetes API. */
 export const usesCluster = ({ name }: ProgramCall): boolean => isKubectl(name) || name === 'helm';
-
-/** Returns the exit codes with which a program gives an answer, if 0 is not the only one. */
-export function listAnswerCodes({ name, operands }: ProgramCall): number[] | undefined {
-  if (name.endsWith('grep')) return [0, 1];
-  return name === 'systemctl' && ['status', 'is-active'].includes(operands[0]?.text ?? '') ? [0, 3] : undefined;
-}

@@ -26,6 +26,7 @@ import {
 import type { SearchPorts } from '../knowledge/retrieval/search.ts';
 import { isSimulatedIncident } from '../learning/fixes.ts';
 import type { LlmPorts } from '../llm/client.ts';
+import { getIncidentVariables } from '../planning/runbooks/match.ts';
 import { listRunbooks } from '../planning/runbooks/store.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
@@ -179,13 +180,13 @@ async function suggestFromKnowledge(
     return best.relevance >= context.settings.minSimilarity ? drafted : { kind: 'none', reason };
   }
   const sources = [...new Set([best, ...topics.filter(isRecord)])];
-  const draft = await draftFromTopics(ports, incident, { problem, best, sources, basis });
+  const draft = await draftFromTopics(ports, context.details, { problem, best, sources, basis });
   return 'kind' in draft ? draft : toSuggestion(draft, context);
 }
 
 async function draftFromTopics(
   ports: DraftPorts,
-  incident: Incident,
+  { incident, alerts }: IncidentDetails,
   { problem, best, sources, basis }: { problem: Problem; best: Topic; sources: Topic[]; basis: string },
 ): Promise<Draft | Suggestion> {
   const reply = ports.llm.models && (await requestInstructions(ports, incident, problem, sources));
@@ -194,7 +195,9 @@ async function draftFromTopics(
     return { kind: 'none', reason: explainNoSteps(best, 'has no steps for this problem, according to the LLM') };
   const guard = await loadCommandGuard((await ports.settings.read(incident.tenant, 'guard')).value);
   const topic = written?.topic ?? best;
-  const body = written ? buildFromProposal(written, topic.chunks, guard) : buildFromPage(topic.chunks, guard);
+  const body = written
+    ? buildFromProposal(written, topic.chunks, guard)
+    : buildFromPage(topic.chunks, guard, getIncidentVariables(incident, alerts[0]?.alert));
   if (body === undefined)
     return {
       kind: 'none',

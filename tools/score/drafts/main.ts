@@ -1,4 +1,4 @@
-// Usage: npm run score -- drafts DIRECTORY
+// Usage: npm run score -- drafts DIRECTORY [--labels NAME...]
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,10 +9,14 @@ import { parseMarkdown } from '../../../src/core/knowledge/formats/pages.ts';
 import { parseRunbook } from '../../../src/core/planning/runbooks/parse.ts';
 import { loadCommandGuard } from '../../../src/core/policy/command-guard/guard.ts';
 
-const [directory = ''] = new Command('npm run score -- drafts')
+const program = new Command('npm run score -- drafts')
   .description('Prints the whole draft of each Markdown document, to be read against the document.')
   .argument('<directory>', 'a directory of Markdown documents')
-  .parse().args;
+  .option('--labels <names...>', 'the labels of the alert', ['namespace'])
+  .parse();
+const [directory = ''] = program.args;
+const labels = Object.fromEntries(program.opts<{ labels: string[] }>().labels.map((name) => [name, 'sample']));
+const alert = { labels, namespace: labels.namespace ?? null };
 const settings = JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8'));
 const totals = { pages: 0, drafts: 0, checks: 0, leftOut: 0, invalid: 0 };
 for (const path of globSync('**/*.md', { cwd: directory }).sort()) {
@@ -22,7 +26,7 @@ for (const path of globSync('**/*.md', { cwd: directory }).sort()) {
     .filter(({ text }) => text.trim() !== '')
     .map((section, position) => ({ ...section, id: String(position), document, position }));
   const guard = await loadCommandGuard(settings);
-  const draft = buildFromPage(chunks, guard);
+  const draft = buildFromPage(chunks, guard, { alert });
   totals.pages++;
   console.log(`\n=== ${path}${draft === undefined ? ': no draft' : ''}`);
   if (draft === undefined) continue;

@@ -23,7 +23,12 @@ function toChunks(text: string, path = 'page.md') {
     .filter((section) => section.text.trim() !== '')
     .map((section, position) => ({ ...section, id: `${position}`, document: { ...fields, id: path }, position }));
 }
-const draft = (text: string, path?: string) => buildFromPage(toChunks(text, path), guard);
+const labelNames = ['persistentvolumeclaim', 'instance', 'mount_point', 'path', 'job_name', 'app', 'queue'];
+const alert = {
+  namespace: 'shop',
+  labels: { pod: 'cart-1', ...Object.fromEntries(labelNames.map((name) => [name, 'a'])) },
+};
+const draft = (text: string, path?: string) => buildFromPage(toChunks(text, path), guard, { alert });
 const select = (text: string, ...numbers: number[]) =>
   requireValidRunbook(selectLeftOut(stringify({ name: 'a', title: 'A', ...draft(text) }), numbers, guard));
 
@@ -91,6 +96,16 @@ test('the values of an alert fill the parameters, and are quoted', () => {
     "kubectl -n 'shop' logs 'a; id'",
     "kubectl logs -n monitoring 'prometheus-0'",
   ]);
+});
+
+test('a value that the alert lacks keeps no other step from running, and neither does a check that fails', () => {
+  expect(draft(code('kubectl get nodes\nkubectl describe node <node>'))).toMatchObject({
+    steps: [
+      { run: 'kubectl get nodes', successCodes: expect.arrayContaining([1]) },
+      { name: 'Continue with the page' },
+    ],
+    leftOut: [{ reason: 'The alert has no value for node.' }],
+  });
 });
 
 test('a computed variable is the output of a step, and its uses are left out with that step', () => {
