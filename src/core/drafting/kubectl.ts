@@ -124,7 +124,7 @@ function listEdits(code: string, node: SyntaxNode, parameters: Template['paramet
     if (['-c', '--container'].includes(name) && isExample) replace(index, value, 'container');
   }
   // An object of an unknown kind is more often in a namespace than not, and kubectl ignores a needless one.
-  const isNamespaced = knownKinds.get(kind ?? '')?.namespaced ?? names.some(({ name }) => name.includes('${{'));
+  const isNamespaced = knownKinds.get(kind ?? '')?.namespaced ?? kind !== undefined;
   const isAboutNodes = call.options.some(({ value }) => value?.includes('kind=Node'));
   if (isNamespaced && !isAboutNodes && !hasOption(call, '-n', '--namespace', '-A', '--all-namespaces')) {
     parameters.namespace = fromLabel('namespace');

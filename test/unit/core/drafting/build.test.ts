@@ -70,6 +70,7 @@ test.each([
   ['kubectl -n <my-namespace> get pvc [PVC_NAME]', 'kubectl -n «namespace» get pvc «persistentvolumeclaim»'],
   ['kubectl describe node {{ $labels.instance }}', 'kubectl describe node «instance»'],
   ['kubectl logs -l app=cart --tail 50', 'kubectl -n «namespace» logs -l app=cart --tail 50'],
+  ['kubectl get widgets', 'kubectl -n «namespace» get widgets'],
   ['df -h MOUNT_POINT {path}', 'df -h «mount_point» «path»'],
   ['kubectl describe job $NAME', 'kubectl -n «namespace» describe job «job_name»'],
   ['kubectl logs -n shop cart-5d9c7b6f4d-x2x7q', 'kubectl logs -n shop «cart_pod»'],
