@@ -131,14 +131,15 @@ function getLeftoverShare(timeline: readonly Measurement[], { usualShare, tolera
   return Math.min(limit, Math.max(leftover, getToleratedShare(usualShare, maxLeftover.share)));
 }
 
-/** Whether requests have just failed, or have recently been a little above the limit although the fix had run. */
+/** Whether requests have just failed near the limit, or have recently been a little above it although the fix had run. */
 function mayHover(timeline: readonly Measurement[], limit: number): boolean {
   const last = timeline.at(-1);
   const recent = selectSince(timeline, Math.max(0, (last?.to ?? 0) - patience.lingering));
   // Neither stray failures nor those below the limit count, or the usual ones would keep the limit low forever.
   const isJustAbove = ({ value = 0, total = 0 }: Measurement) =>
     value > limit && value < 2 * limit && Math.round(value * total) >= minFailures;
-  return last?.is === 'bad' || recent.filter(isBad).some(isJustAbove);
+  const hasJustFailed = last?.is === 'bad' && maxLeftover.part * (last.value ?? 0) < limit;
+  return hasJustFailed || recent.filter(isBad).some(isJustAbove);
 }
 
 /**
