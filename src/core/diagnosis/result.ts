@@ -70,13 +70,20 @@ export const toDiagnosis = (
 });
 
 /** Whether a finding has a fix or names a likely cause. The others come and go with the latest logs and metrics. */
-export const isDecisive = ({ cause, confidence, actions }: Finding): boolean =>
-  actions.some(({ executable, inputs }) => executable || inputs !== undefined) ||
-  (reachesGrade({ confidence }, minGrades.isDecisive) &&
-    [undefined, 'inferred'].includes(getCause(cause.id)?.category));
+export const isDecisive = (finding: Finding): boolean => hasFix(finding) || namesLikelyCause(finding);
+
+/** A fix that still needs a value from the approver counts too. */
+const hasFix = ({ actions }: Finding): boolean =>
+  actions.some(({ executable, inputs }) => executable || inputs !== undefined);
+
+function namesLikelyCause({ cause, confidence }: Finding): boolean {
+  const category = getCause(cause.id)?.category;
+  return reachesGrade({ confidence }, minGrades.isDecisive) && (category === undefined || category === 'inferred');
+}
 
 /** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
 export function buildResult(graph: Graph, selection: Selection, alerting: Alerting | undefined): DiagnosisResult {
+  // If nothing was examined, one evidence gap says so, and no alert is reported as located or unlocated.
   const examined = graph.record.notExamined === undefined ? alerting : undefined;
   const findings = toFindings(graph, selection, alerting);
   const evidenceGaps = listGaps(graph, selection, findings, alerting);
@@ -122,26 +129,26 @@ function describeLookup({ record: { aws } }: Graph, subjects: Alerting['subjects
   return guess ? { located: { resource: guess.resource, assumption: guess.assumption } } : {};
 }
 
-function toFindings(graph: Graph, { findings }: Selection, alerting?: Alerting): AnalyzedFinding[] {
+/** Turns the selected hypotheses into findings, and numbers their evidence from `e1` across all of them. */
+function toFindings(graph: Graph, { findings }: Selection, alerting: Alerting | undefined): AnalyzedFinding[] {
   const { record, cluster } = graph;
-  const entry = alerting?.subjects.find((subject) => subject.entry)?.entry;
   let evidenceCount = 0;
+  const toEvidence = (line: AnalysisResult['evidence'][number]) => {
+    evidenceCount += 1;
+    return withLogStore(cluster, { id: `e${evidenceCount}`, ...line, ...identifyPod(cluster, line) });
+  };
   return findings.map((hypothesis, index) => {
-    const cited = addEvidence(hypothesis.analysis, entry?.evidence ?? []);
-    const gaps = listFindingGaps(graph, cited, alerting);
-    const analysis = gaps.length > 0 ? discountIncomplete(cited) : cited;
+    const { analysis, gaps } = completeAnalysis(graph, hypothesis.analysis, alerting);
     const { object, cause, confidence, facts } = analysis;
+    // The facts of a connector probe are its fixes, which `actions` lists.
+    const showsFacts = !record.probes && Object.keys(facts).length > 0;
     return {
       rank: index + 1,
       object,
       cause,
       confidence,
-      // The facts of a connector probe are its fixes, which `actions` lists.
-      ...(!record.probes && Object.keys(facts).length > 0 && { facts }),
-      evidence: analysis.evidence.map((line) => {
-        evidenceCount += 1;
-        return withLogStore(cluster, { id: `e${evidenceCount}`, ...line, ...identifyPod(cluster, line) });
-      }),
+      ...(showsFacts && { facts }),
+      evidence: analysis.evidence.map(toEvidence),
       ...(gaps.length > 0 && { gaps }),
       affected: listAffected(hypothesis),
       actions: [],
@@ -149,4 +156,12 @@ function toFindings(graph: Graph, { findings }: Selection, alerting?: Alerting):
       decisions: hypothesis.decisions ?? [],
     };
   });
+}
+
+/** Adds the evidence for where the alert's requests enter, and lowers the confidence if a part of the evidence is missing. */
+function completeAnalysis(graph: Graph, analysis: AnalysisResult, alerting: Alerting | undefined) {
+  const entry = alerting?.subjects.find((subject) => subject.entry)?.entry;
+  const withEntry = addEvidence(analysis, entry?.evidence ?? []);
+  const gaps = listFindingGaps(graph, withEntry, alerting);
+  return { analysis: gaps.length > 0 ? discountIncomplete(withEntry) : withEntry, gaps };
 }

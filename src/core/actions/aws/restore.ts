@@ -39,6 +39,7 @@ interface Omission {
   message: string;
 }
 
+/** Returns a restore that changes nothing. */
 const omit = (omitted: Omission[]): Restore => ({ steps: [], commands: [], diff: '', omitted, notes: [], replicas: 0 });
 
 const toOmission = (object: Resource, { path }: FieldDiff, reason: string): Omission => ({
@@ -51,7 +52,7 @@ const isCode = ({ path }: { path: FieldPath }): boolean => path[0] === 'code';
 /**
  * Drafts the steps that give the changed settings of each resource their earlier values.
  *
- * @param parts - The blamed one is first. There is no plan without it, while another that cannot be restored is named.
+ * @param parts - The blamed resource is first. If it cannot be restored there is no plan, whereas any other is left out.
  * @param stack - The CloudFormation stack that made the change.
  */
 export function draftRestore(
@@ -60,22 +61,33 @@ export function draftRestore(
   stack?: string,
 ): ActionDraft | ActionRefusal {
   const restores: Restore[] = [];
-  for (const part of parts) {
-    const drafted = draftPart(part, context, stack);
-    const restore = 'refused' in drafted ? drafted : requireEnabled(drafted, context);
-    const isBlamed = restores.length === 0;
-    if ('refused' in restore) {
-      if (isBlamed) return restore;
-      restores.push(
-        omit([{ path: [], message: `${formatAwsRef(part.object)} is not restored, because ${restore.refused}` }]),
-      );
-    } else if (isBlamed && restore.steps.length === 0) return refuseEmpty(restore);
-    else restores.push(restore);
+  for (const [index, part] of parts.entries()) {
+    const restore = index === 0 ? draftBlamedPart(part, context, stack) : draftOtherPart(part, context, stack);
+    if ('refused' in restore) return restore;
+    restores.push(restore);
   }
   return combineRestores(parts, restores, context.target, stack);
 }
 
-/** The reason for not restoring code says how to deploy it again. */
+/** Drafts the restore of the blamed resource. A plan that leaves it unchanged would fix nothing, and is refused. */
+function draftBlamedPart(
+  part: ReleasePart,
+  context: ActionContext,
+  stack: string | undefined,
+): Restore | ActionRefusal {
+  const restore = draftPart(part, context, stack);
+  if ('refused' in restore) return restore;
+  return restore.steps.length === 0 ? refuseEmpty(restore) : restore;
+}
+
+/** Drafts the restore of a resource that changed with the blamed one. If that is refused, the plan says so and goes on. */
+function draftOtherPart(part: ReleasePart, context: ActionContext, stack: string | undefined): Restore {
+  const restore = draftPart(part, context, stack);
+  if (!('refused' in restore)) return restore;
+  return omit([{ path: [], message: `${formatAwsRef(part.object)} is not restored, because ${restore.refused}` }]);
+}
+
+/** Refuses a restore without steps. If code has changed, the refusal is a manual fix, because it says how to redeploy. */
 const refuseEmpty = ({ omitted }: Restore): ActionRefusal => ({
   refused: omitted.map(({ message }) => message).join('; ') || 'the change has no setting to restore',
   ...(omitted.some(isCode) && { isManual: true }),
@@ -95,18 +107,10 @@ function combineRestores(
     ...changed.map(({ object, fields = [] }) => describeUndo(object, fields)),
     ...restores.flatMap(({ notes }) => notes),
     `It is in account ${target.account}, ${target.region}.`,
-    ...(steps.some(({ effect }) => effect === 'irreversible')
-      ? ['A present value is masked, so Mendgate cannot write it again: save it before you approve.']
-      : []),
-    stack
-      ? describeDrift(stack)
-      : 'If CloudFormation or Terraform made the change, its next run can put it back: undo it there too.',
+    ...listWarnings(steps, stack),
   ];
   return {
-    title:
-      steps.length === 1 && steps[0]
-        ? steps[0].title
-        : formatReleaseTitle(changed.map(({ object }) => formatAwsRef(object))),
+    title: formatTitle(steps, changed),
     solution: sentences.join(' '),
     preview: formatCommands(restores),
     diff: restores.map(({ diff }) => diff).join(''),
@@ -122,18 +126,29 @@ function combineRestores(
   };
 }
 
+/** Returns the title of the only step, or else names the resources that change. */
+function formatTitle([first, ...others]: readonly AwsStepDraft[], changed: readonly ReleasePart[]): string {
+  if (first !== undefined && others.length === 0) return first.title;
+  return formatReleaseTitle(changed.map(({ object }) => formatAwsRef(object)));
+}
+
+/** Tells the approver what a rollback cannot bring back, and what can bring the faulty change back. */
+function listWarnings(steps: readonly AwsStepDraft[], stack: string | undefined): string[] {
+  const drift = stack
+    ? describeDrift(stack)
+    : 'If CloudFormation or Terraform made the change, its next run can put it back: undo it there too.';
+  if (!steps.some(({ effect }) => effect === 'irreversible')) return [drift];
+  return ['A present value is masked, so Mendgate cannot write it again: save it before you approve.', drift];
+}
+
 const formatCommands = (restores: readonly Restore[]): string =>
   restores.flatMap(({ commands }) => commands).join(' && ');
 
-function requireEnabled(restore: Restore, { cluster, target }: ActionContext): Restore | ActionRefusal {
-  const disabled = restore.steps.find(({ change }) => !cluster.aws?.enabledActions.includes(change.action));
-  return disabled ? refuseDisabled(disabled.change.action, target, formatCommands([restore])) : restore;
-}
-
+/** Drafts the restore of one resource. Each step narrows the changed fields down to those that may be written now. */
 function draftPart(
   { object, fields: recorded = [] }: ReleasePart,
   context: ActionContext,
-  stack?: string,
+  stack: string | undefined,
 ): Restore | ActionRefusal {
   const view = findAwsView(context.cluster, object);
   const republication = view?.settings && planRepublication(view, recorded, stack);
@@ -152,35 +167,68 @@ function draftPart(
 
   const changes = toChanges(target, allowed, republication);
   if (changes.length === 0) return omit(omitted);
+  const restore = toRestore({ object, view, fields, allowed, republication }, changes, omitted);
+  return requireEnabled(restore, context);
+}
+
+/** What is known about a resource whose restore has changes. */
+interface RestoreBasis {
+  object: Resource;
+  view: AwsView;
+  /** Every field that the recorded change has edited. */
+  fields: readonly FieldDiff[];
+  /** The values that are written. */
+  allowed: readonly FieldDiff[];
+  republication: Republication | undefined;
+}
+
+/** Turns the changes to a resource into steps, and into the commands, diff and notes that the approver sees. */
+function toRestore(basis: RestoreBasis, changes: readonly AwsChange[], omitted: Omission[]): Restore {
+  const { object, view, fields, allowed, republication } = basis;
+  // A republication moves the alias to a new version, and not to the earlier value in `allowed`.
   const shown = republication ? changes.flatMap(listChangedValues) : allowed;
-  const copies = changes
+  const deregistered = changes
     .flatMap((change) => listChangeReferences(object.kind, change))
     .filter((reference) => getStatus(view, reference) === 'inactive');
   return {
-    steps: changes.map((change) => toStep(object, view, change, { allowed, fields })),
+    steps: changes.map((change) => toStep(basis, change)),
     commands: changes.map((change) => formatCommand(object, view, change)),
     diff: renderFields(object, [...shown, ...listDetails(object, allowed, fields)]),
     omitted,
-    notes: [...(republication ? [republication.note] : []), ...copies.map(describeCopy)],
+    notes: [...(republication ? [republication.note] : []), ...deregistered.map(describeCopy)],
     replicas: Math.max(0, ...changes.map((change) => countReplicas(change, view))),
   };
+}
+
+/** Refuses a restore that needs an action which the administrator has not enabled. */
+function requireEnabled(restore: Restore, { cluster, target }: ActionContext): Restore | ActionRefusal {
+  const disabled = restore.steps.find(({ change }) => !cluster.aws?.enabledActions.includes(change.action));
+  return disabled ? refuseDisabled(disabled.change.action, target, formatCommands([restore])) : restore;
 }
 
 /** A resource with its present state and settings. */
 type Target = Resource & ActionTarget;
 
-/** Separates the fields that an action can write from those that stay. A detail is neither, because it follows its setting. */
+/** Separates the fields that an action can write from those that stay. */
 function selectWritable(object: Resource, fields: readonly FieldDiff[], stack: string | undefined) {
-  // Of the elements of a list, only variables are created and deleted.
-  const isWritable = ({ path }: FieldDiff) =>
-    findSetting(object.kind, path).restoredBy !== undefined && (path[0] === 'env' || typeof path.at(-1) === 'string');
+  // A detail, such as an image of a task definition, returns with its setting and so does not stay.
+  const staying = fields.filter(
+    (field) => !isWritable(object, field) && !findSetting(object.kind, field.path).detailOf,
+  );
   const reason = 'Mendgate never changes it';
   return {
-    writable: fields.filter(isWritable),
-    unwritable: fields
-      .filter((field) => !isWritable(field) && !findSetting(object.kind, field.path).detailOf)
-      .map((field) => toOmission(object, field, isCode(field) ? `${reason}: ${describeRedeploy(stack)}` : reason)),
+    writable: fields.filter((field) => isWritable(object, field)),
+    unwritable: staying.map((field) =>
+      toOmission(object, field, isCode(field) ? `${reason}: ${describeRedeploy(stack)}` : reason),
+    ),
   };
+}
+
+/** Whether an action can write a field. Of the elements of a list, only variables are created and deleted. */
+function isWritable({ kind }: Resource, { path }: FieldDiff): boolean {
+  if (findSetting(kind, path).restoredBy === undefined) return false;
+  const isWholeElement = typeof path.at(-1) !== 'string';
+  return !isWholeElement || path[0] === 'env';
 }
 
 /** Lists the values that undo some recorded fields. In the result, `before` is the present value. */
@@ -217,22 +265,33 @@ function selectAllowed(
   return { allowed, blocked };
 }
 
-/** Groups values into the changes of their actions. A republication comes last, in place of the move of its alias. */
+/** Groups values into the changes of the actions that restore them. */
 function toChanges(
   target: Target,
   values: readonly FieldDiff[],
   republication: Republication | undefined,
 ): AwsChange[] {
   const byAction = Map.groupBy(values, ({ path }) => findSetting(target.kind, path).restoredBy);
-  const changes = [...byAction].flatMap(([action, fields]) =>
-    action === undefined ? [] : (getAwsAction(action).toChanges?.(fields, target) ?? ({ action, fields } as AwsChange)),
-  );
-  if (republication === undefined) return changes;
-  const versioned = values.filter(({ path }) => findSetting(target.kind, path).isVersioned);
-  const last = republication.publish([...new Set(versioned.map(({ path }) => String(path[0])))]);
-  const others = changes.filter((change) => !('alias' in change && change.alias === last.alias));
-  // Without both halves, nothing would reach the callers of the alias.
-  return versioned.length === 0 || others.length === changes.length ? [] : [...others, last];
+  const changes = [...byAction].flatMap(([action, fields]) => {
+    if (action === undefined) return [];
+    return getAwsAction(action).toChanges?.(fields, target) ?? ({ action, fields } as AwsChange);
+  });
+  return republication === undefined ? changes : replaceAliasMove(target, values, changes, republication);
+}
+
+/** Replaces the move of an alias to a deleted version with the publication of a new version, which comes last. */
+function replaceAliasMove(
+  { kind }: Resource,
+  values: readonly FieldDiff[],
+  changes: readonly AwsChange[],
+  republication: Republication,
+): AwsChange[] {
+  const versioned = values.filter(({ path }) => findSetting(kind, path).isVersioned);
+  const publication = republication.publish([...new Set(versioned.map(({ path }) => String(path[0])))]);
+  const isAliasMove = (change: AwsChange) => 'alias' in change && change.alias === publication.alias;
+  // Unless a setting is restored and the alias may be moved, nothing would reach the callers of the alias.
+  if (versioned.length === 0 || !changes.some(isAliasMove)) return [];
+  return [...changes.filter((change) => !isAliasMove(change)), publication];
 }
 
 /** Lists the recorded fields that return together with some values, such as the images of a task definition. */
@@ -250,35 +309,40 @@ const toValue = (path: FieldPath, before: unknown, after: unknown): FieldDiff =>
   ...(after !== undefined && { after: after as Json }),
 });
 
-/** Lists the values that differ, as AWS takes them: a whole setting, or one field of a named element of a list. */
+/** Lists the values that differ between the present and the restored settings. */
 function listNewValues(current: AwsSettings, restored: AwsSettings): FieldDiff[] {
-  const paths = [current, restored].flatMap(Object.entries).flatMap(([key, value]): FieldPath[] => {
-    if (!Array.isArray(value) || value.some((item) => typeof asRecord(item).name !== 'string')) return [[key]];
-    return value.flatMap(({ name, ...element }) =>
-      Object.keys(element).map((field) => [key, { key: 'name', value: name }, field]),
-    );
-  });
-  return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()]
+  const paths = [...listValuePaths(current), ...listValuePaths(restored)];
+  const distinct = new Map(paths.map((path) => [JSON.stringify(path), path]));
+  return [...distinct.values()]
     .map((path) => toValue(path, getField(current, path), getField(restored, path)))
     .filter(({ before, after }) => !isJsonEqual(before, after));
 }
 
-function toStep(
-  ref: Resource,
-  view: AwsView,
-  change: AwsChange,
-  { allowed, fields }: Record<'allowed' | 'fields', readonly FieldDiff[]>,
-): AwsStepDraft {
+/** Lists the paths of the values as AWS takes them: a whole setting, or one field of a named element of a list. */
+function listValuePaths(settings: AwsSettings): FieldPath[] {
+  return Object.entries(settings).flatMap(([key, value]): FieldPath[] => {
+    if (!isListOfNamedElements(value)) return [[key]];
+    return value.flatMap(({ name, ...element }) =>
+      Object.keys(element).map((field) => [key, { key: 'name', value: name }, field]),
+    );
+  });
+}
+
+const isListOfNamedElements = (value: unknown): value is { name: string }[] =>
+  Array.isArray(value) && value.every((item) => typeof asRecord(item).name === 'string');
+
+function toStep({ object, view, allowed, fields }: RestoreBasis, change: AwsChange): AwsStepDraft {
+  const getSetting = ({ path }: FieldDiff) => findSetting(object.kind, path);
   const values =
-    'fields' in change
-      ? change.fields
-      : allowed.filter(({ path }) => findSetting(ref.kind, path).restoredBy === change.action);
-  const details = listDetails(ref, values, fields);
-  const step = toAwsStep(ref, view, change, {
-    title: `Restore ${labelFields(values)} of ${formatAwsRef(ref)}`,
-    effect: hasPlaceholder(listChangedValues(change)) ? 'irreversible' : 'reversible',
+    'fields' in change ? change.fields : allowed.filter((value) => getSetting(value).restoredBy === change.action);
+  const details = listDetails(object, values, fields);
+  // A rollback would have to write the present values, which it cannot do if one is masked.
+  const isPresentValueMasked = hasPlaceholder(listChangedValues(change));
+  const step = toAwsStep(object, view, change, {
+    title: `Restore ${labelFields(values)} of ${formatAwsRef(object)}`,
+    effect: isPresentValueMasked ? 'irreversible' : 'reversible',
     idempotent: true,
-    ...(values.some(({ path }) => findSetting(ref.kind, path).confirmRollback) && { confirmRollback: true }),
+    ...(values.some((value) => getSetting(value).confirmRollback) && { confirmRollback: true }),
   });
   return { ...step, ...(details.length > 0 && { details }) };
 }

@@ -1,6 +1,8 @@
+// Fixes for a wrong address or command line in the settings of a container.
+
 import type { Container, Service } from '../../../../contracts/kubernetes/core.ts';
 import { isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
-import { parseAddresses } from '../../../evidence/cluster/network/address.ts';
+import { type Address, parseAddresses } from '../../../evidence/cluster/network/address.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { type DependencyEdge, getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { splitSettingName } from '../../../evidence/graph/setting-addresses.ts';
@@ -28,59 +30,122 @@ export const correctArgumentAddress = <F extends AddressFacts>(findHost: FindHos
   derive: onWorkload((context) => (context.facts.location === 'args' ? proposeAddress(context, findHost) : undefined)),
 });
 
+/** Proposes the address of the last healthy revision, or else a corrected host or port, or else asks for the address. */
 function proposeAddress<F extends AddressFacts>(
   context: WorkloadContext<F>,
   findHost: FindHost<F>,
 ): FixValues | undefined {
-  const { cluster, workload, facts, container, previous } = context;
-  const edge = getDependencyEdges(cluster, workload.object).find(
+  const edge = findFaultyEdge(context);
+  if (edge === undefined) return undefined;
+  const restored = restoreEarlierAddress(context, edge);
+  if (restored !== undefined) return restored;
+  // An address that has worked is not misspelled: its Service was changed or deleted.
+  if (hasOtherSideChanged(context, edge))
+    return {
+      ...askForAddress(context, edge),
+      reason: `${formatAsWritten(edge.address)} has not changed, but its Service has.`,
+    };
+  const intendedHost = findHost(context, edge);
+  return intendedHost === undefined ? askForAddress(context, edge) : correctAddress(context, edge, intendedHost);
+}
+
+/** Finds the dependency whose address the finding is about. */
+const findFaultyEdge = ({ cluster, workload, facts }: WorkloadContext<AddressFacts>): DependencyEdge | undefined =>
+  getDependencyEdges(cluster, workload.object).find(
     ({ location, address }) => location === facts.location && address.host === facts.host,
   );
-  if (edge === undefined) return undefined;
-  const { host, port, portSetting, isDefaultPort } = edge.address;
-  const at = (name: string) => ({ container: container.name, ...(edge.location !== 'args' && { name }) });
-  const before = getValue(previous, edge.name);
-  if (
-    before !== undefined &&
-    !hasPlaceholder(before) &&
-    isServed(context, before) &&
-    before !== getValue(container, edge.name)
-  )
-    return {
-      params: { ...at(edge.name), value: before },
-      source: 'history',
-      reason: 'The last healthy revision used this address, and its Service exists.',
-    };
-  const written = port === undefined || isDefaultPort || portSetting !== undefined ? host : `${host}:${port}`;
-  const input = { name: 'value', description: `The address to use instead of ${written}` };
-  const ask = askFor({ ...at(edge.name), replace: written }, input);
-  // An address that has worked is not misspelled: its Service was changed or deleted.
-  if (hasOtherSideChanged(context, edge)) return { ...ask, reason: `${written} has not changed, but its Service has.` };
-  const intended = findHost(context, edge);
-  const destination =
-    intended === undefined
-      ? undefined
-      : resolveAddress(cluster, { ...edge.address, host: intended }, context.namespace);
-  if (intended === undefined || destination?.to !== 'service') return ask;
-  if (intended !== host && !isMisspelled(edge, destination.service))
-    return { ...ask, inputs: [{ ...input, suggestions: [written.replace(host, intended)] }] };
-  const source = intended === host ? 'linked' : 'typo';
-  const reason = `Service ${destination.service.metadata.name} serves this address.`;
-  if (destination.port !== 'not served')
-    return { params: { ...at(edge.name), replace: host, value: intended }, source, reason };
-  const ports = destination.service.spec.ports ?? [];
-  const served = (
-    ports.find(({ targetPort }) => targetPort === port) ??
-    findOnly(ports.filter(({ name }) => !/metrics|admin/.test(name ?? '')))
-  )?.port;
-  if (portSetting === undefined)
-    return served === undefined
-      ? ask
-      : { params: { ...at(edge.name), replace: written, value: `${intended}:${served}` }, source: 'linked', reason };
-  return served === undefined || intended !== host
-    ? undefined
-    : { params: { ...at(portSetting), replace: String(port), value: String(served) }, source: 'linked', reason };
+
+/** Proposes the value of the last healthy revision, if it is different, is not masked and still leads to a Service. */
+function restoreEarlierAddress(context: WorkloadContext, edge: DependencyEdge): FixValues | undefined {
+  const earlier = getValue(context.previous, edge.name);
+  if (earlier === undefined || hasPlaceholder(earlier) || !isServed(context, earlier)) return undefined;
+  if (earlier === getValue(context.container, edge.name)) return undefined;
+  return {
+    params: { ...locateSetting(context, edge), value: earlier },
+    source: 'history',
+    reason: 'The last healthy revision used this address, and its Service exists.',
+  };
 }
+
+/** A Service that an address was meant to name, and the host that leads to it. */
+interface IntendedService {
+  host: string;
+  service: Service;
+}
+
+/** Directs an address to the Service of the intended host, if the evidence shows that this Service was meant. */
+function correctAddress(context: WorkloadContext, edge: DependencyEdge, host: string): FixValues | undefined {
+  const { address } = edge;
+  const destination = resolveAddress(context.cluster, { ...address, host }, context.namespace);
+  if (destination.to !== 'service') return askForAddress(context, edge);
+  const { service } = destination;
+  const isSameHost = host === address.host;
+  // Anything but the correction of a typo could lead to other data, so a human decides.
+  if (!isSameHost && !isMisspelled(edge, service))
+    return askForAddress(context, edge, formatAsWritten(address).replace(address.host, host));
+  if (destination.port === 'not served') return correctPort(context, edge, { host, service });
+  return {
+    params: { ...locateSetting(context, edge), replace: address.host, value: host },
+    source: isSameHost ? 'linked' : 'typo',
+    reason: describeService(service),
+  };
+}
+
+/** Replaces a port that the intended Service does not expose, in the address or in the setting that holds the port. */
+function correctPort(
+  context: WorkloadContext,
+  edge: DependencyEdge,
+  { host, service }: IntendedService,
+): FixValues | undefined {
+  const { address } = edge;
+  const port = selectServicePort(service, address.port);
+  const replace = (name: string, wrong: string, value: string): FixValues => ({
+    params: { ...locateSetting(context, edge, name), replace: wrong, value },
+    source: 'linked',
+    reason: describeService(service),
+  });
+  if (address.portSetting === undefined) {
+    if (port === undefined) return askForAddress(context, edge);
+    return replace(edge.name, formatAsWritten(address), `${host}:${port}`);
+  }
+  // An action changes one setting, so it cannot correct both a host and a separate port.
+  if (port === undefined || host !== address.host) return undefined;
+  return replace(address.portSetting, String(address.port), String(port));
+}
+
+/** Selects the port that forwards to the one in the address, or else the only port that is not for metrics or administration. */
+function selectServicePort({ spec }: Service, wrongPort: number | undefined): number | undefined {
+  const ports = spec.ports ?? [];
+  const forwarding = ports.find(({ targetPort }) => targetPort === wrongPort);
+  const forClients = ports.filter(({ name }) => !/metrics|admin/.test(name ?? ''));
+  return (forwarding ?? findOnly(forClients))?.port;
+}
+
+function askForAddress(context: WorkloadContext, edge: DependencyEdge, suggestion?: string): FixValues {
+  const written = formatAsWritten(edge.address);
+  return askFor(
+    { ...locateSetting(context, edge), replace: written },
+    {
+      name: 'value',
+      description: `The address to use instead of ${written}`,
+      ...(suggestion !== undefined && { suggestions: [suggestion] }),
+    },
+  );
+}
+
+/** Returns the parameters that tell an action which setting to edit. An argument has no name. */
+const locateSetting = ({ container }: WorkloadContext, edge: DependencyEdge, name = edge.name) => ({
+  container: container.name,
+  ...(edge.location !== 'args' && { name }),
+});
+
+/** Returns the host, with the port only if the same setting spells it out. */
+function formatAsWritten({ host, port, portSetting, isDefaultPort }: Address): string {
+  const isPortWritten = port !== undefined && !isDefaultPort && portSetting === undefined;
+  return isPortWritten ? `${host}:${port}` : host;
+}
+
+const describeService = ({ metadata }: Service): string => `Service ${metadata.name} serves this address.`;
 
 /** Whether an address misspells a Service. One with another name, or in another namespace, may hold other data. */
 export function isMisspelled({ destination }: DependencyEdge, { metadata }: Service): boolean {
@@ -92,18 +157,18 @@ export function isMisspelled({ destination }: DependencyEdge, { metadata }: Serv
   );
 }
 
-function hasOtherSideChanged(
-  { cluster, workload, container, previous }: WorkloadContext,
-  edge: DependencyEdge,
-): boolean {
+/** Whether the Service was edited after the workload, or the last healthy revision already had the same address. */
+function hasOtherSideChanged(context: WorkloadContext, edge: DependencyEdge): boolean {
+  const { cluster, workload, container, previous } = context;
   if (edge.destination.to === 'service' && wasEditedAfter(cluster, edge.destination.service, workload.object))
     return true;
-  const read = (item: Container) => [
-    item.command,
-    item.args,
-    ...[edge.name, edge.address.portSetting ?? ''].map((name) => getValue(item, name)),
-  ];
-  return previous !== undefined && JSON.stringify(read(previous)) === JSON.stringify(read(container));
+  return previous !== undefined && formatAddressSettings(previous, edge) === formatAddressSettings(container, edge);
+}
+
+/** Returns, for comparison, every setting of a container that can hold a part of an address. */
+function formatAddressSettings(container: Container, { name, address }: DependencyEdge): string {
+  const variables = [getValue(container, name), getValue(container, address.portSetting ?? '')];
+  return JSON.stringify([container.command, container.args, ...variables]);
 }
 
 /** Returns the literal value of an environment variable. */
@@ -147,5 +212,5 @@ export const askForCommand: Fix = {
   ),
 };
 
-/** For an address whose host is right and whose port is wrong. */
+/** Returns the configured host, for an address of which only the port is wrong. */
 export const keepHost = ({ facts }: FixContext<{ host: string }>): string => facts.host;
