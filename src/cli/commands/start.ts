@@ -24,6 +24,7 @@ import {
   startServer,
 } from '../../runtime/local/start.ts';
 import { type LogOptions, logLevels, openServerLog } from '../../runtime/local/telemetry/logs.ts';
+import type { Log, LogLevel } from '../../runtime/telemetry/logger.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
@@ -147,10 +148,10 @@ export const startCommand = defineCommand({
   ],
   async run({ command, ...session }) {
     const entries = applyServerConfig(command, process.env);
-    for (const warning of findMisspelledVariables(command, process.env)) printStderr(`Warning: ${warning}`);
+    const warnings = findMisspelledVariables(command, process.env);
     const options = command.opts<StartOptions>();
     const run = options.check ? checkConfig : runServer;
-    await run(options, session, entries).catch((error: unknown) => {
+    await run(options, session, { entries, warnings }).catch((error: unknown) => {
       throw explainSource(error, command, entries);
     });
   },
@@ -170,7 +171,35 @@ export async function readServerOptions(session: Session, overrides: object): Pr
   }
 }
 
-async function checkConfig(options: StartOptions, session: Session, entries: ConfigEntry[]): Promise<void> {
+/** Where each option came from, and the warnings about variables that look like options. */
+interface ConfigReport {
+  entries: ConfigEntry[];
+  warnings: string[];
+}
+
+/** Where the server's messages to its operator go. */
+interface Output {
+  print(text?: string): void;
+  warn(text: string): void;
+}
+
+const terminal: Output = { print: printLine, warn: (text) => printStderr(`  Warning: ${text}`) };
+
+/** Turns each message into a log entry, because a log collector reads standard output too. */
+function createLogOutput(log: Log): Output {
+  const write = (level: LogLevel, text = '') => {
+    const message = text.trim().replace(/ {2,}/g, ' ');
+    if (message !== '') log(level, message, { source: 'lifecycle' });
+  };
+  return { print: (text) => write('info', text), warn: (text) => write('warn', text) };
+}
+
+async function checkConfig(
+  options: StartOptions,
+  session: Session,
+  { entries, warnings }: ConfigReport,
+): Promise<void> {
+  for (const warning of warnings) terminal.warn(warning);
   const serverOptions = toServerOptions(options, session);
   const { defaulted } = await checkServerOptions(serverOptions);
   await checkKubeconfigs(serverOptions.clusters ?? []);
@@ -179,33 +208,32 @@ async function checkConfig(options: StartOptions, session: Session, entries: Con
     ['KEY', 'VALUE', 'SOURCE'],
     entries.map(({ key, value, source }) => [key, String(value ?? '-'), source]),
   );
-  printDocumentSources(options, defaulted);
+  printDocumentSources(terminal, options, defaulted);
   printLine('The configuration is valid.');
 }
 
-async function runServer(options: StartOptions, session: Session, entries: ConfigEntry[]): Promise<void> {
-  const serverOptions = toServerOptions(options, session);
+async function runServer(options: StartOptions, session: Session, { entries, warnings }: ConfigReport): Promise<void> {
   const { log, onError } = await openServerLog(options, printStderr);
-  const server = await startServer({ ...serverOptions, log, onError, isQuiet: options.logFormat === 'json' });
+  const isJson = options.logFormat === 'json';
+  const output = isJson ? createLogOutput(log) : terminal;
+  for (const warning of warnings) output.warn(warning);
+  const serverOptions = toServerOptions(options, session);
+  const server = await startServer({ ...serverOptions, log, onError, print: output.print, isQuiet: isJson });
   log('info', 'server started', { source: 'lifecycle', address: server.address });
   const signaled = waitForShutdownSignal();
   // Keep the server running if its terminal or output pipe closes.
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => undefined);
-  printAccess(server, options, session);
-  printFeatures(server, options, serverOptions);
+  printAccess(output, server, options, session);
+  printFeatures(output, server, options, serverOptions);
   for (const { key, value, source } of entries)
-    if (source !== 'default' && !source.startsWith('--')) printLine(`  config    ${key}: ${value} (from ${source})`);
-  printDocumentSources(options, server.defaulted);
-  for (const name of server.overridden) {
-    const file = join(options.defaultConfig ?? '', `${name}.json`);
-    printStderr(`  Warning: ${file} is not in force, because a different version was saved.`);
-    printStderr(`  To use the file, run: ${session.commandPrefix} config set ${name} ${quoteShellWord(file)}`);
-  }
-  printLine('  stop      Ctrl+C (state is saved, and work resumes on the next start)');
-  printLine();
+    if (source !== 'default' && !source.startsWith('--')) output.print(`  config    ${key}: ${value} (from ${source})`);
+  printDocumentSources(output, options, server.defaulted);
+  warnAboutOverridden(output, server, options, session);
+  output.print('  stop      Ctrl+C (state is saved, and work resumes on the next start)');
+  output.print();
   await signaled;
-  printLine('Stopping. Waiting for running jobs and requests.');
+  output.print('Stopping. Waiting for running jobs and requests.');
   await server.stop();
   log('info', 'server stopped', { source: 'lifecycle' });
   // A job that outlasted the timeout must not continue, because another server can now lock the data directory.
@@ -270,51 +298,73 @@ function shouldRunDemo(options: StartOptions, clusters: readonly LocalCluster[])
   return demo;
 }
 
-function printAccess(server: ServerHandle, options: StartOptions, { data, commandPrefix }: Session): void {
+function printAccess(
+  output: Output,
+  server: ServerHandle,
+  options: StartOptions,
+  { data, commandPrefix }: Session,
+): void {
   const isExposed = !isLocalhost(options.host);
-  printLine(`Mendgate is listening on ${server.address}${isExposed ? ` (bound to ${options.host})` : ''}`);
-  printLine(`  data      ${data}`);
+  output.print(`Mendgate is listening on ${server.address}${isExposed ? ` (bound to ${options.host})` : ''}`);
+  output.print(`  data      ${data}`);
   const newLink = `${commandPrefix} access users sign-in-link`;
   // The link grants owner access, so it must not reach a log collector.
   const isShared = isDeployed(options) || options.url !== undefined || parseNetwork(options).isExposed;
-  if (isShared && !process.stdout.isTTY) printLine(`  sign in   run: ${newLink}`);
-  else printLine(`  sign in   ${server.signInUrl}  (single use, valid for 10 minutes; new link: ${newLink})`);
+  const isCollected = options.logFormat === 'json' || (isShared && !process.stdout.isTTY);
+  if (isCollected) output.print(`  sign in   run: ${newLink}`);
+  else output.print(`  sign in   ${server.signInUrl}  (single use, valid for 10 minutes; new link: ${newLink})`);
   if (options.url?.startsWith('http:'))
-    printStderr('  Warning: --url does not use HTTPS, so sessions and tokens are sent unencrypted.');
+    output.warn('--url does not use HTTPS, so sessions and tokens are sent unencrypted.');
   if (isExposed && options.url === undefined)
-    printStderr('  Warning: links work only on this host. Add a proxy with TLS, and set --url to its address.');
+    output.warn('links work only on this host. Add a proxy with TLS, and set --url to its address.');
 }
 
 function printFeatures(
+  output: Output,
   server: ServerHandle,
   options: StartOptions,
   { demo, command, clusters = [] }: ServerOptions,
 ): void {
-  printLine(
+  output.print(
     `  LLM       ${server.models.join(', ') || `none (to add one, see ${locateDocs('docs/guides/connect-llm.md')})`}`,
   );
   if (demo) {
-    printLine('  cluster   demo (simulated; no real resources are changed)');
+    output.print('  cluster   demo (simulated; no real resources are changed)');
     const investigator = server.models.length > 0 ? 'your model' : 'a recording of a model';
-    printLine(`  try next  ${command} demo start feed    (watch ${investigator} solve what the rules cannot)`);
-    printLine(`            ${command} demo start config  (find the one harmful change among five)`);
+    output.print(`  try next  ${command} demo start feed    (watch ${investigator} solve what the rules cannot)`);
+    output.print(`            ${command} demo start config  (find the one harmful change among five)`);
   }
   for (const cluster of clusters)
-    printLine(
+    output.print(
       `  cluster   ${cluster.id}: ${cluster.executor === undefined ? `read-only (to execute approved plans, see ${locateDocs('docs/guides/connect-clusters.md')})` : `approved plans run as ${cluster.executor}`}`,
     );
   if (options.awsRegion !== undefined)
-    printLine(`  AWS       ${options.awsRegion.join(', ')}: ${options.awsAction?.join(', ') ?? 'read-only'}`);
-  if (options.oidcIssuer !== undefined) printLine(`  SSO       ${options.oidcIssuer}`);
+    output.print(`  AWS       ${options.awsRegion.join(', ')}: ${options.awsAction?.join(', ') ?? 'read-only'}`);
+  if (options.oidcIssuer !== undefined) output.print(`  SSO       ${options.oidcIssuer}`);
   if (options.smtp !== undefined)
-    printLine(`  email     from ${options.emailFrom} to approvers and owners with an email address`);
+    output.print(`  email     from ${options.emailFrom} to approvers and owners with an email address`);
 }
 
-function printDocumentSources({ defaultConfig }: StartOptions, defaulted: readonly string[]): void {
+function printDocumentSources(output: Output, { defaultConfig }: StartOptions, defaulted: readonly string[]): void {
   if (defaultConfig === undefined) return;
   const loaded = SettingName.options.filter((name) => name !== 'prompts' && !defaulted.includes(name));
-  if (loaded.length > 0) printLine(`  loaded    ${loaded.join(', ')} (from ${defaultConfig})`);
-  if (defaulted.length > 0) printLine(`  defaults  ${defaulted.join(', ')} (not found in ${defaultConfig})`);
+  if (loaded.length > 0) output.print(`  loaded    ${loaded.join(', ')} (from ${defaultConfig})`);
+  if (defaulted.length > 0) output.print(`  defaults  ${defaulted.join(', ')} (not found in ${defaultConfig})`);
+}
+
+function warnAboutOverridden(
+  output: Output,
+  server: ServerHandle,
+  options: StartOptions,
+  { commandPrefix }: Session,
+): void {
+  for (const { name, tenants } of server.overridden) {
+    const file = join(options.defaultConfig ?? '', `${name}.json`);
+    output.warn(
+      `${file} is not in force, because a different version was saved in tenant ${tenants.join(', ')}. ` +
+        `To use the file, run as an owner there: ${commandPrefix} config set ${name} ${quoteShellWord(file)}`,
+    );
+  }
 }
 
 /** npm and the launcher forward a copy of each signal. So only a Ctrl+C that comes later ends the process at once. */

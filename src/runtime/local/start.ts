@@ -122,8 +122,8 @@ export interface ServerHandle {
   signInUrl: string;
   /** The settings that have no document in the `defaultConfig` directory. */
   defaulted: string[];
-  /** The documents of that directory that are not in force, because the default tenant has saved a different version. */
-  overridden: SettingName[];
+  /** The documents of that directory that are not in force, with the tenants that have saved a different version. */
+  overridden: { name: SettingName; tenants: string[] }[];
   /** The configured LLM models, if any. */
   models: string[];
   stop(): Promise<void>;
@@ -336,12 +336,20 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   }
 }
 
-async function listOverridden(store: Store, config: DefaultConfig, defaulted: string[]): Promise<SettingName[]> {
-  const overridden: SettingName[] = [];
+async function listOverridden(
+  store: Store,
+  config: DefaultConfig,
+  defaulted: string[],
+): Promise<ServerHandle['overridden']> {
+  const overridden: ServerHandle['overridden'] = [];
   for (const name of SettingName.options) {
     if (name === 'prompts' || defaulted.includes(name)) continue;
-    const saved = await loadStoredSetting(store, defaultTenant, name);
-    if (saved !== undefined && !isDeepStrictEqual(saved.value, config[name])) overridden.push(name);
+    const differing = await forEachTenant(store, defaultTenant, async (tenant) => {
+      const saved = await loadStoredSetting(store, tenant, name);
+      return saved === undefined || isDeepStrictEqual(saved.value, config[name]) ? [] : [tenant];
+    });
+    const tenants = differing.flat();
+    if (tenants.length > 0) overridden.push({ name, tenants });
   }
   return overridden;
 }

@@ -192,6 +192,16 @@ describe('with a running server', () => {
       .toEqual(['workflow.json is not in force']);
   });
 
+  test('prints only JSON with --log-format json, and no sign-in link', async () => {
+    const server = await startServerProcess(join(createTempDir(), 'data'), ['--log-format', 'json']);
+    onTestFinished(async () => void (await server.kill('SIGKILL')));
+    await server.kill('SIGTERM');
+    await expect.poll(server.output).toContain('server stopped');
+    const lines = server.output().trimEnd().split('\n');
+    expect(lines.filter((line) => !line.startsWith('{') && !line.startsWith('built dist/'))).toEqual([]);
+    expect(server.output()).not.toContain('/sign-in#');
+  });
+
   test('warns about an unknown kubeconfig context and still accepts alerts', async () => {
     const file = join(createTempDir(), 'config');
     writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'Config', clusters: [], users: [], contexts: [] }));
