@@ -90,9 +90,11 @@ const program = new Command(isCheckout ? 'npm run aws --' : 'mendgate-aws')
     'after',
     `\nExample:\n  ${isCheckout ? 'npm run aws -- deploy deployments/prod.ts' : 'npx mendgate-aws check cdk.out'}`,
   );
+/** The package hides these, but still explains what to do instead if one is run. */
+const checkoutCommands = ['deploy', 'destroy'];
 const addCommand = (name: string, description: string) =>
   program
-    .command(name)
+    .command(name, { hidden: !isCheckout && checkoutCommands.includes(name) })
     .description(description)
     .argument('<file>', 'a configuration file, or the cloud assembly or template of your own CDK app');
 

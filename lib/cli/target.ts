@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import {
@@ -50,13 +50,15 @@ export interface TargetOptions {
 /**
  * Reads a configuration file, or the cloud assembly or template of an app that uses the construct.
  *
- * @throws Error if it is invalid or the credentials belong to another account.
+ * @throws Error if it is missing or invalid, or if the credentials belong to another account.
  */
 export async function openTarget(
   file: string,
   { yes, skipChecks, confirmChanges }: TargetOptions = {},
 ): Promise<CheckableTarget> {
   const path = resolvePath(file);
+  if (!existsSync(path))
+    throw new Error(`${file} does not exist. Check the path or, for an app of your own, run \`npx cdk synth\` first.`);
   if (isSynthesized(path)) return openSynthesized(path, { skipChecks, confirmChanges });
   const overrides = { 'mendgate:skipChecks': skipChecks, 'mendgate:confirmChanges': confirmChanges };
   const target = connectTarget(path, { ...cdkJson.context, ...overrides }, yes);

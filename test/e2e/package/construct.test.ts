@@ -71,3 +71,17 @@ test('an app type-checks, passes cdk-nag and cfn-lint, is reproducible, and can 
   const confirmation = /--confirm-changes \w+/.exec(refused.output)?.[0].split(' ') ?? [];
   expect(await run(app, [...check, ...confirmation], account)).toMatchObject({ code: 0 });
 });
+
+test.each(['cdk.cjs', 'aws.js'])('%s names the Node.js version that it needs', async (file) => {
+  const oldNode = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.20.0'})";
+  expect(await run(installation, [process.execPath, '--import', oldNode, `dist/${file}`])).toEqual({
+    code: 1,
+    output: expect.stringContaining('Error: Mendgate needs Node 24 or newer'),
+  });
+});
+
+test('the help of mendgate-aws lists no command that needs a checkout', async () => {
+  const { output } = await run(installation, [process.execPath, 'dist/aws.js', '--help']);
+  expect(output).toMatch(/^ +check /m);
+  expect(output).not.toMatch(/^ +(deploy|destroy) /m);
+});
