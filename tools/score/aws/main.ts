@@ -2,7 +2,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { startMiniStack } from '../../stack/up.ts';
@@ -12,6 +11,7 @@ import { type Application, deadlineMs, deploy } from './application.ts';
 import { type Case, generateCases } from './cases.ts';
 import { formatReport, isFaultRestored, isHealthy, Trial } from './judge.ts';
 import { createBaseline, type Responder, startMendgate } from './responder.ts';
+import { type StallMonitor, watchStalls } from './stalls.ts';
 
 const options = new Command('npm run score -- aws')
   .requiredOption('--seed <seed>', 'Determines the cases')
@@ -41,8 +41,6 @@ const directory = resolve(
 );
 const trialFolder = join(directory, 'trials');
 const tickMs = 12_000;
-const stalls = monitorEventLoopDelay({ resolution: 200 });
-let emulatorStallMs = 0;
 const log = (text: string) => process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 
 /** Sends two orders at once in every tick, so that a concurrency of one is too low. */
@@ -52,16 +50,13 @@ function sendTraffic(application: Application, orders: Trial['orders']): Disposa
   return setInterval(() => Promise.allSettled([send(), send()]), tickMs);
 }
 
-/** Records the emulator's slowest answer. It has one thread for all requests, so it can stall on an idle machine. */
-function watchEmulator(endpoint: string): Disposable {
-  return setInterval(async () => {
-    const start = Date.now();
-    await fetch(`${endpoint}/_ministack/health`, { method: 'HEAD' }).catch(() => undefined);
-    emulatorStallMs = Math.max(emulatorStallMs, Date.now() - start);
-  }, 1000);
-}
-
-async function runTrial(trial: Trial, application: Application, endpoint: string, responder: Responder): Promise<void> {
+async function runTrial(
+  trial: Trial,
+  application: Application,
+  endpoint: string,
+  responder: Responder,
+  stalls: StallMonitor,
+): Promise<void> {
   const { subject, states, plans } = trial;
   const { app, harmless, fault, outage, periods } = subject;
   const evaluate = await createAlarms(endpoint, subject, application.apiId, responder.deliver);
@@ -93,7 +88,7 @@ async function runTrial(trial: Trial, application: Application, endpoint: string
     const hasSettled = Date.now() > (plans.at(-1)?.at ?? Infinity) + settleMs && isHealthy(trial);
     isOver = (isIdle && hasSettled) || Date.now() > lastApproval + settleMs;
   }
-  writeJson(trialFolder, app, { ...trial, stallMs: Math.max(stalls.max / 1e6, emulatorStallMs) });
+  writeJson(trialFolder, app, { ...trial, stallMs: stalls.getLongestMs() });
   log(`${app} (${subject.kind}) has ended`);
 }
 
@@ -138,12 +133,11 @@ async function run(cases: readonly Case[]): Promise<void> {
   await Promise.all([warm, setTimeout(60_000)]);
   await fetch(`${endpoint}/backfill`, { method: 'POST' });
   log('The releases begin');
-  stalls.enable();
-  cleanups.use(watchEmulator(endpoint));
+  const stalls = cleanups.use(watchStalls(endpoint));
   const trials = running.map(async ({ trial, application, traffic }, index) => {
     using _ = traffic;
     await setTimeout(index * 2000);
-    await runTrial(trial, application, endpoint, responder).catch((error) => {
+    await runTrial(trial, application, endpoint, responder, stalls).catch((error) => {
       process.exitCode = 1;
       log(`${trial.subject.app} has no result: ${error.stack}`);
     });
