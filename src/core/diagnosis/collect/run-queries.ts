@@ -84,10 +84,14 @@ interface RunQueriesOptions {
   resolveEquivalent?: (query: EvidenceQuery) => QuerySource;
 }
 
-/** The query to run in place of another, and the one to run if the result of the first is absent. */
+/** How to get the result of a query. */
 interface QuerySource {
+  /** The query to run in its place. */
   query: EvidenceQuery;
+  /** The query to run if the result of the first is absent. */
   fallback?: EvidenceQuery;
+  /** A query that must end first, if it has been started. */
+  after?: EvidenceQuery;
 }
 
 /**
@@ -112,6 +116,7 @@ export async function runQueries(
     queue,
     async ([index, query]) => {
       const source = resolveEquivalent(query);
+      if (source.after) await cached.get(formatQuery(source.after));
       const result = await runOnce(source.query);
       results[index] = result.is === 'absent' && source.fallback ? await runOnce(source.fallback) : result;
     },
@@ -247,6 +252,9 @@ async function runQuery(context: QueryContext, query: EvidenceQuery): Promise<Qu
  * returns the last terminated instance's log for both, so one request is enough. If the container has crashed again since
  * its pod was listed, the kubelet has removed the previous log, and the current log shows the latest crash.
  *
+ * The current log of any other container is read after its previous log. If the container exits meanwhile and the previous
+ * log is removed, the current log then has the crash.
+ *
  * @see `validateContainerLogStatus` in kubernetes/pkg/kubelet.
  */
 export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query: EvidenceQuery) => QuerySource {
@@ -259,8 +267,11 @@ export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query:
         if (status.state?.waiting && status.lastState?.terminated)
           waiting.add(toKey(pod.metadata.namespace ?? '', pod.metadata.name, spec.name));
   }
-  return (query) =>
-    query.verb === 'logs' && waiting.has(toKey(query.namespace, query.pod, query.container))
-      ? { query: { ...query, previous: true }, fallback: { ...query, previous: false } }
-      : { query };
+  return (query) => {
+    if (query.verb !== 'logs') return { query };
+    const previous = { ...query, previous: true };
+    if (waiting.has(toKey(query.namespace, query.pod, query.container)))
+      return { query: previous, fallback: { ...query, previous: false } };
+    return query.previous ? { query } : { query, after: previous };
+  };
 }

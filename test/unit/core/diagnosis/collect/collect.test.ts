@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { DiagnosisSettings } from '../../../../../src/contracts/config/settings.ts';
@@ -191,6 +192,21 @@ describe('collectClusterState', () => {
     const record = await collect({ ...fakeCluster(objects), logs });
     for (const which of ['previous logs', 'logs'])
       expect(findResult(record, `${which} of pod/shop/cart-b app`)).toMatchObject({ is: 'text', text: 'fatal\n' });
+  });
+
+  test('finds the cause of a crash that happens while the logs of a running container are read', async () => {
+    const restarted = running('app', { ready: false, restartCount: 4, lastState: terminatedState(1, 'Error', 30) });
+    const crashing = pod('cart-b', { set: replicaSetName('cart', 2), containers: [bare], statuses: [restarted] });
+    let current = 'starting\n';
+    // The container exits before the kubelet has answered for the previous log, which it then removes.
+    async function logs({ previous }: { previous: boolean }) {
+      if (!previous) return current;
+      await setImmediate();
+      current = 'starting\nerror: unknown flag: --prot\n';
+      return undefined;
+    }
+    const record = await collect({ ...fakeCluster([...cartWithNewRevision([bare]), crashing]), logs });
+    expect(diagnose(record, { namespace: 'shop' }).findings).toMatchObject([{ cause: { id: 'pod.flag-unknown' } }]);
   });
 
   test.each([
