@@ -2,6 +2,7 @@ import { globSync, readFileSync, realpathSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestUserConfig } from 'vitest/config';
+import { getRunDirectory } from './test/support/run-directory.ts';
 
 // On macOS the temporary directory is behind a symbolic link, and Node reports resolved paths.
 process.env.TMPDIR = realpathSync(tmpdir());
@@ -14,6 +15,11 @@ process.env.MENDGATE_EMBEDDINGS = 'off';
 
 // The first two arguments are paths, which can have the word too.
 const isEndToEnd = process.argv.slice(2).some((arg) => /\be2e\b/.test(arg));
+
+// Workers inherit this directory, so it is created here. End-to-end suites keep the system's temporary directory, in which
+// they leave the logs of a failure and find the servers that an interrupted run has left.
+const runDirectory = getRunDirectory();
+if (!isEndToEnd) process.env.TMPDIR = runDirectory;
 
 // In-process tests must not connect to the hosts that their fixtures name.
 if (!isEndToEnd) process.env.MENDGATE_ADDRESS_CHECKS = 'off';

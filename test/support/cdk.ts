@@ -1,22 +1,13 @@
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { App, type Stack } from 'aws-cdk-lib';
 import { createApp, createStack } from '../../lib/app.ts';
 import { functionIds } from '../../lib/lambda/function-specs.ts';
 import type { FunctionCode } from '../../lib/lambda/functions.ts';
+import { createDirectoryForRun } from './run-directory.ts';
 import { root } from './source-files.ts';
 
-/** Shared by all test files in this process and removed on exit. */
-let tempRoot: string | undefined;
-function createTempDir(): string {
-  if (tempRoot === undefined) {
-    const folder = mkdtempSync(join(tmpdir(), 'mendgate-lib-'));
-    process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-    tempRoot = folder;
-  }
-  return mkdtempSync(join(tempRoot, 'app-'));
-}
+const createTempDir = (): string => createDirectoryForRun('cdk');
 
 export interface Resource {
   readonly Type: string;

@@ -6,6 +6,7 @@ import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-c
 import { afterAll, afterEach, beforeAll, expect, onTestFinished } from 'vitest';
 import type { IncidentOverview } from '../../../src/contracts/incidents/overview.ts';
 import { launchBrowser } from '../../support/browser/launch.ts';
+import { getRunDirectory } from '../../support/run-directory.ts';
 
 const allowedErrors = new WeakMap<Page, RegExp[]>();
 
@@ -21,9 +22,8 @@ export async function findAccessibilityViolations(page: Page): Promise<string[]>
     .flatMap(({ id, help, nodes }) => nodes.map((node) => `${id}: ${help}: ${node.html.slice(0, 200)}`));
 }
 
-/** Returns `$SCREENSHOTS` or a new temporary directory. */
-export const getScreenshotDir = (): string =>
-  process.env.SCREENSHOTS ?? mkdtempSync(join(tmpdir(), 'mendgate-screens-'));
+/** Returns `$SCREENSHOTS`, or else a directory that is removed at the end of the run. */
+export const getScreenshotDir = (): string => process.env.SCREENSHOTS ?? getRunDirectory();
 
 /**
  * Launches one browser per test file. Each page gets its own context, so cookies are not shared. A test fails if one of

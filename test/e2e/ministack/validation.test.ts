@@ -1,7 +1,11 @@
 import { Queue } from 'aws-cdk-lib/aws-sqs';
-import { describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { validateStack } from '../../support/cdk.ts';
 import { account, buildFiftyClusters } from '../../support/fifty-clusters.ts';
+import { getRunDirectory } from '../../support/run-directory.ts';
+
+// A synthesis removes its temporary files when its process exits, which a worker of Vitest never does normally.
+beforeAll(() => void vi.stubEnv('TMPDIR', getRunDirectory()));
 
 // These checks also run on every deployment. They are not unit tests because the validators take seconds to load.
 describe('cdk-nag and CloudFormation validation', () => {

@@ -1,12 +1,12 @@
 // A stand-in for the REST APIs of GitHub and GitLab, in front of a real Git repository.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type HttpBindings, serve } from '@hono/node-server';
 import { Hono } from 'hono';
+import { createDirectoryForRun } from '../run-directory.ts';
 
 export type Files = Record<string, string>;
 export const token = 'repository-access-token';
@@ -19,7 +19,7 @@ interface Pull {
 }
 
 /** Writes files into a directory, by default a new temporary one. */
-export function writeFiles(files: Files, dir = mkdtempSync(join(tmpdir(), 'mendgate-git-'))): string {
+export function writeFiles(files: Files, dir = createDirectoryForRun('git')): string {
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
     writeFileSync(join(dir, path), content);

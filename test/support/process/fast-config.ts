@@ -1,7 +1,7 @@
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createDirectoryForRun } from '../run-directory.ts';
 
 const defaultConfigDir = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
 
@@ -10,7 +10,7 @@ export function writeFastConfig(
   overrides: { [document: string]: { [field: string]: unknown } } = {},
   defaults = defaultConfigDir,
 ): string {
-  const folder = mkdtempSync(join(tmpdir(), 'mendgate-rules-'));
+  const folder = createDirectoryForRun('config');
   cpSync(defaults, folder, { recursive: true });
   const shortDelays: typeof overrides = {
     workflow: { groupWaitSeconds: 1, ...overrides.workflow },

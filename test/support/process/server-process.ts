@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createDirectoryForRun } from '../run-directory.ts';
 
 /** The published entry point, so that tests run the same bundle as users. */
 export const launcher = fileURLToPath(new URL('../../../bin/mendgate.js', import.meta.url));
@@ -24,7 +24,7 @@ export interface ServerProcess {
   readonly exited: Promise<number | null>;
 }
 
-export const createDataPath = (): string => join(mkdtempSync(join(tmpdir(), 'mendgate-')), 'data');
+export const createDataPath = (): string => join(createDirectoryForRun('server'), 'data');
 
 /** Starts a server and waits until it prints its address. Rejects with its output if it exits first. */
 export async function startServerProcess(
@@ -68,7 +68,7 @@ async function waitUntilListening(child: ChildProcess, data: string): Promise<Se
   const address = await new Promise<string>((resolve, reject) => {
     const read = (chunk: Buffer) => {
       text += chunk.toString();
-      const found = /is listening on (http:\S+)/.exec(text)?.[1];
+      const found = /is listening on (http:[^\s"]+)/.exec(text)?.[1];
       if (found !== undefined) resolve(found);
     };
     child.stdout?.on('data', read);
