@@ -9,7 +9,7 @@ import { createTempDir } from '../../support/process/run-cli.ts';
 import { startTestServer } from '../../support/server/http.ts';
 import { tenant, tokenFor } from '../../support/server/test-server.ts';
 
-test('finds a stored setting that has a changed value in a removed field', async () => {
+test('finds a stored setting that has an unknown field', async () => {
   const server = await startTestServer();
   const client = createApiClient({ data: createTempDir(), server: server.address, token: tokenFor('owner') });
   const listChecks = async () => (await checkServer(client)).filter(({ name }) => name.startsWith('setting'));
