@@ -74,7 +74,7 @@ export const executorPorts = [
   'git',
   'parser',
 ] as const;
-/** The ports that precondition checkers and verifiers use. They only read. */
+/** The ports that the checks of preconditions and of a recovery use. They only read. */
 export const verifierPorts = [
   'store',
   'settings',

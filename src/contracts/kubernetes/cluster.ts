@@ -18,9 +18,7 @@ export const Lease = KubeObject.extend({
   spec: z
     .looseObject({
       holderIdentity: z.string().nullish(),
-      leaseDurationSeconds: z.number().nullish(),
       renewTime: z.string().nullish(),
-      leaseTransitions: z.number().nullish(),
     })
     .optional(),
 });
@@ -40,7 +38,6 @@ export const Node = KubeObject.extend({
     .looseObject({
       unschedulable: z.boolean().optional(),
       taints: z.array(Taint).optional(),
-      podCIDR: optionalString,
       providerID: optionalString,
     })
     .optional(),

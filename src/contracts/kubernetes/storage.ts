@@ -14,7 +14,6 @@ export const PersistentVolumeClaimSpec = z.looseObject({
   volumeMode: optionalString,
   selector: LabelSelector.optional(),
   resources: z.looseObject({ requests: ResourceList }).optional(),
-  dataSource: z.looseObject({ kind: optionalString, name: optionalString }).optional(),
 });
 /** A core/v1 PersistentVolumeClaim. */
 export const PersistentVolumeClaim = KubeObject.extend({
@@ -32,7 +31,6 @@ export const PersistentVolume = KubeObject.extend({
     accessModes: z.array(z.string()).optional(),
     storageClassName: optionalString,
     volumeMode: optionalString,
-    persistentVolumeReclaimPolicy: optionalString,
     claimRef: z.looseObject({ namespace: optionalString, name: optionalString, uid: optionalString }).optional(),
     nodeAffinity: z
       .looseObject({ required: z.looseObject({ nodeSelectorTerms: z.array(NodeSelectorTerm).optional() }).optional() })

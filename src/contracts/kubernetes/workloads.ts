@@ -69,7 +69,6 @@ export const PodDisruptionBudget = KubeObject.extend({
     .looseObject({
       disruptionsAllowed: z.number().optional(),
       currentHealthy: z.number().optional(),
-      desiredHealthy: z.number().optional(),
       expectedPods: z.number().optional(),
     })
     .optional(),
@@ -80,7 +79,6 @@ export type PodDisruptionBudget = z.infer<typeof PodDisruptionBudget>;
 export const Job = KubeObject.extend({
   spec: z
     .looseObject({
-      backoffLimit: z.number().optional(),
       activeDeadlineSeconds: z.number().optional(),
       suspend: z.boolean().optional(),
     })

@@ -156,7 +156,7 @@ export const PlanRunbook = RunbookRef.extend({
 });
 export type PlanRunbook = z.infer<typeof PlanRunbook>;
 
-/** How recovery is checked after the last step. `type` selects the verifier. */
+/** How recovery is checked after the last step. `type` selects what is measured. */
 export const VerificationSpec = z.discriminatedUnion('type', [
   KubernetesVerification,
   AwsVerification,

@@ -1,6 +1,6 @@
 import type { Section } from './formats/document.ts';
 
-/** Chunk sizes in tokens, as counted by `countTokens`. */
+/** Chunk sizes in tokens, as `tokenPattern` matches them. */
 export interface ChunkingOptions {
   maxTokens: number;
   overlapTokens: number;
@@ -8,13 +8,11 @@ export interface ChunkingOptions {
 
 /** The limit of `Chunk.text`. */
 const maxChunkLength = 32_000;
-const tokenPattern = /[A-Za-z]{1,8}|\d{1,3}|\S/gu;
-
 /**
- * Estimates the number of tokens: up to eight ASCII letters, up to three digits, or any other visible character. It
- * uses no model's vocabulary, so that changing the embedding model does not change the chunks.
+ * Matches an estimated token: up to eight ASCII letters, up to three digits, or any other visible character. It uses no
+ * model's vocabulary, so that changing the embedding model does not change the chunks.
  */
-export const countTokens = (text: string): number => text.match(tokenPattern)?.length ?? 0;
+const tokenPattern = /[A-Za-z]{1,8}|\d{1,3}|\S/gu;
 
 /** Rates the position before a token as a place to cut: paragraph 4, line 3, sentence 2, word 1, otherwise 0. */
 function rateBoundary(previousToken: string): number {

@@ -10,7 +10,7 @@ import { startApi, startRunbookServer } from '../../support/server/executions.ts
 import { webhookSecret } from '../../support/server/test-server.ts';
 
 const folder = join(import.meta.dirname, '../../../examples/runbooks');
-/** The first is tested in server/requested-fixes.test.ts. */
+/** The first is tested in integration/server/plans/requested-fixes.test.ts. */
 const tested = ['kubernetes-evict-pod.yaml'];
 const patience = { timeout: 60_000 };
 type Server = Awaited<ReturnType<typeof startRunbookServer>>;

@@ -5,7 +5,6 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { findFunction, functionIds, functionSpecs, getFunctionPorts } from '../../../lib/lambda/function-specs.ts';
 import { auditDeniedActions } from '../../../lib/storage/tables.ts';
 import { listTaskStates, stateMachineNames } from '../../../lib/workflows/definitions.ts';
-import { auditTableDefinition } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { incidentsTable } from '../../../src/adapters/store/dynamodb/table.ts';
 import { Environment, environmentByPort } from '../../../src/contracts/deployment/environment.ts';
 import type { PortName } from '../../../src/contracts/deployment/wiring.ts';
@@ -18,6 +17,7 @@ import {
   synthesizeStack,
   type Template,
 } from '../../support/cdk.ts';
+import { auditTableDefinition } from '../../support/fakes/audit-table.ts';
 import { readText } from '../../support/source-files.ts';
 
 let template: Template;

@@ -10,7 +10,7 @@ import type { Scope } from '../../../src/core/diagnosis/scope.ts';
 
 /**
  * Replays the incidents that store a full `cluster-state.json`. `answer.json` is the expected diagnosis, and
- * `forbidden.json` lists causes that must not be reported. See accuracy.test.ts for incidents stored as diffs.
+ * `forbidden.json` lists causes that must not be reported. See recordings.test.ts for incidents stored as diffs.
  */
 const ObjectRef = z.strictObject({ kind: z.string(), namespace: z.string(), name: z.string() });
 const ExpectedDiagnosis = z.strictObject({

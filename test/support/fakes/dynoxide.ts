@@ -4,8 +4,9 @@ import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
-import { auditTableDefinition, getAuditKey } from '../../../src/adapters/store/dynamodb/audit-table.ts';
+import { getAuditKey } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { incidentsTable } from '../../../src/adapters/store/dynamodb/table.ts';
+import { auditTableDefinition } from './audit-table.ts';
 
 const binary = fileURLToPath(new URL('../../../node_modules/@dynoxide/linux-x64/dynoxide', import.meta.url));
 

@@ -5,19 +5,6 @@ import { type AuditEntry, eraseEntry } from '../../../contracts/incidents/audit-
 import type { AuditTrail } from '../../../core/platform/ports/storage.ts';
 import { mapDynamoError } from './errors.ts';
 
-/** `CreateTable` input for the audit table, which has no index, stream or TTL. The stack uses the same definition. */
-export const auditTableDefinition = {
-  AttributeDefinitions: [
-    { AttributeName: 'pk', AttributeType: 'S' },
-    { AttributeName: 'sk', AttributeType: 'S' },
-  ],
-  KeySchema: [
-    { AttributeName: 'pk', KeyType: 'HASH' },
-    { AttributeName: 'sk', KeyType: 'RANGE' },
-  ],
-  BillingMode: 'PAY_PER_REQUEST',
-} as const;
-
 /** Returns the key of an audit entry. The sequence number is zero-padded, so a query returns entries in order. */
 export const getAuditKey = ({ tenant, incident, seq }: Pick<AuditEntry, 'tenant' | 'incident' | 'seq'>) => ({
   pk: `${tenant}#${incident}`,

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { chunkSections, countTokens } from '../../../../src/core/knowledge/chunking.ts';
+import { chunkSections } from '../../../../src/core/knowledge/chunking.ts';
+
+const countTokens = (text: string): number => text.match(/[A-Za-z]{1,8}|\d{1,3}|\S/gu)?.length ?? 0;
 
 test('chunks stay within the limit, overlap as configured and lose nothing', () => {
   const separators = fc.array(fc.constantFrom(' ', '\n', '\n\n'), { minLength: 1, maxLength: 900, size: 'max' });
