@@ -23,8 +23,7 @@ import {
   type StartOptions as ServerOptions,
   startServer,
 } from '../../runtime/local/start.ts';
-import { type LogOptions, logLevels, openServerLog } from '../../runtime/local/telemetry/logs.ts';
-import type { Log, LogLevel } from '../../runtime/telemetry/logger.ts';
+import { type LogOptions, logLevels, openServerLog, type ServerLog } from '../../runtime/local/telemetry/logs.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
@@ -186,8 +185,8 @@ interface Output {
 const terminal: Output = { print: printLine, warn: (text) => printStderr(`  Warning: ${text}`) };
 
 /** Turns each message into a log entry, because a log collector reads standard output too. */
-function createLogOutput(log: Log): Output {
-  const write = (level: LogLevel, text = '') => {
+function createLogOutput(log: ServerLog['log']): Output {
+  const write = (level: 'info' | 'warn', text = '') => {
     const message = text.trim().replace(/ {2,}/g, ' ');
     if (message !== '') log(level, message, { source: 'lifecycle' });
   };
