@@ -20,6 +20,7 @@ import {
   specialVariable,
 } from './rules/environment.ts';
 import { checkServerAddress } from './servers.ts';
+import { hasTooManySubstitutions } from './substitutions.ts';
 import { allowed, pickStrictest, refuse, review } from './verdict.ts';
 import { expandQuoted, expandWord, hasUnquotedGlob, identifier, type ReadVariable, unknownText } from './words.ts';
 
@@ -57,6 +58,7 @@ const continuesWord = review('syntax', 'A word continues on the next line. Write
 
 /** Parses a Bash script and classifies every command, redirection and assignment in it. */
 export function checkShell(source: string, context: ShellContext): GuardResult {
+  if (hasTooManySubstitutions(source)) return tooComplex;
   const script = parse(source);
   if (isTooDeep(script)) return tooComplex;
   // An unset variable joins the text around it, as in `-del${X}ete`, so both possibilities are checked.

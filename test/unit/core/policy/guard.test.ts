@@ -109,6 +109,11 @@ test('refuses substitutions that are nested too deeply to check, also in the con
     expect(guard({ command })).toMatchObject({ verdict: 'refuse', rule: 'too-complex' });
 });
 
+test('refuses a script with more than 64 substitutions', () => {
+  const repeat = (count: number) => guard({ command: `echo ${'$(date) '.repeat(count)}` });
+  expect([repeat(64).verdict, repeat(65).rule]).toEqual(['allow', 'too-complex']);
+});
+
 test('a destructive first line is refused whatever follows it', () => {
   const word = fc.constantFrom(...readCommands('review').flatMap((command) => command.split(' ')));
   fc.assert(

@@ -1,4 +1,5 @@
 import { type Command, parse, type SyntaxNode, type Word } from 'unbash';
+import { hasTooManySubstitutions } from '../../../policy/command-guard/substitutions.ts';
 import { createRunbookError, fillTemplate, parseTemplate, type Resolver, resolveScalar } from '../template.ts';
 
 /** Where in a command a value goes. */
@@ -46,6 +47,7 @@ export function renderShell(template: string, resolve: Resolver): string {
   if (parseTemplate(template).expressions.length === 0) return template;
   // Bash joins continued lines before it reads a token such as `$(`, and the parser does not.
   if (/\S\\\n\S/.test(template)) throw createRunbookError('a word continues on the next line: write it on one line');
+  if (hasTooManySubstitutions(template)) throw createRunbookError('the command has too many substitutions: split it');
   const script = parse(fillTemplate(template, (_, index) => toMarker(index)));
   if (script.errors?.length || template.includes(markerPrefix))
     throw createRunbookError(`the command cannot be parsed: ${script.errors?.[0]?.message ?? markerPrefix}`);
