@@ -49,6 +49,9 @@ class LimitError extends YAMLParseError {
  */
 export function parseYamlDocuments(source: string, options: YamlOptions = {}): ParsedYaml {
   const lineCounter = new LineCounter();
+  // The library creates an `Error` for each problem, and their stack traces would cost more than the parsing.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
     // The library compares each key with all earlier ones, so `measure` checks for duplicates instead.
     const composer = new Composer({ ...options, uniqueKeys: false, logLevel: 'error' });
@@ -60,6 +63,8 @@ export function parseYamlDocuments(source: string, options: YamlOptions = {}): P
     const document = new Document();
     document.errors.push(error instanceof LimitError ? error : new LimitError(0, (error as Error).message));
     return { documents: [document], lineCounter };
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
