@@ -267,8 +267,12 @@ function validateRequest(route: Route, { query, body: bytes, ...rest }: ApiReque
   };
 }
 
-function parseFields<T>(schema: z.ZodType<T>, input: unknown, noun: string): T {
-  const parsed = schema.safeParse(input);
+/** A larger body is read only up to its first problem, because each of its values could have several. */
+const maxFullyReportedBytes = 16 * 1024;
+
+function parseFields<T>(schema: z.ZodType<T>, input: unknown, noun: string, abortEarly = false): T {
+  // This is the option that `z.validate` uses. The type of `safeParse` does not declare it.
+  const parsed = schema.safeParse(input, { abortEarly } as object);
   if (parsed.success) return parsed.data;
   throw new MendgateError('InvalidInput', formatIssues(parsed.error), `Correct the listed ${noun} and retry.`);
 }
@@ -285,7 +289,7 @@ export const ok = <Body>(body: Body, headers?: Record<string, string>): ApiRespo
  *
  * @throws MendgateError `Unsupported` for another content type, `TooLarge` if a limit is exceeded, or `InvalidInput`.
  */
-export function parseBody<T>(request: BaseRequest<unknown>, schema: z.ZodType<T>): T {
+export function parseBody<T>(request: Pick<BaseRequest<unknown>, 'headers' | 'bytes'>, schema: z.ZodType<T>): T {
   const type = (request.headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase();
   if (type !== 'application/json')
     throw new MendgateError(
@@ -297,6 +301,7 @@ export function parseBody<T>(request: BaseRequest<unknown>, schema: z.ZodType<T>
     schema,
     parseUntrustedJson(request.bytes, { bytes: 1024 * 1024, depth: 32, nodes: 50_000 }),
     'fields',
+    request.bytes.length > maxFullyReportedBytes,
   );
 }
 

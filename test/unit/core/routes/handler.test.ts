@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import * as z from 'zod';
 import type { Route } from '../../../../src/contracts/api/routes/registry.ts';
 import { defineRoutes } from '../../../../src/contracts/api/routes/route.ts';
 import { Liveness } from '../../../../src/contracts/api/system.ts';
@@ -6,7 +7,7 @@ import type { Principal } from '../../../../src/contracts/auth/principal.ts';
 import { TokenScope } from '../../../../src/contracts/auth/scopes.ts';
 import { isOpenToProjectMembers } from '../../../../src/contracts/tenancy/routes.ts';
 import { authorizeRoute } from '../../../../src/core/platform/access/auth/authenticate.ts';
-import { defineHandlers, ok } from '../../../../src/core/routes/handler.ts';
+import { defineHandlers, ok, parseBody } from '../../../../src/core/routes/handler.ts';
 
 /** Type-level tests: `tsc` fails if any of the expected errors does not occur. */
 void {
@@ -64,4 +65,14 @@ test('a route denies service tokens and project members unless it allows them', 
   const token: Principal = { ...user, credential: { method: 'service-token', scopes: [...TokenScope.options] } };
   expect(() => authorizeRoute(token, route)).toThrow('service tokens cannot make this request');
   expect(isOpenToProjectMembers(route)).toBe(false);
+});
+
+test('lists several problems of a small body, but only the first of a large one', () => {
+  const parse = (count: number) => () => {
+    const bytes = Buffer.from(JSON.stringify(Array(count).fill({})));
+    const request = { headers: { 'content-type': 'application/json' }, bytes };
+    parseBody(request, z.array(z.object({ id: z.string() })));
+  };
+  expect(parse(10)).toThrow(/^0\.id: .*; and 5 more$/);
+  expect(parse(10_000)).toThrow(/^0\.id: [^;]*$/);
 });
