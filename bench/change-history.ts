@@ -31,6 +31,15 @@ interface Samples {
   scheduledMs: number[];
   writtenItems: number[];
   incidentMs: number[];
+  /** The same incident on the cluster that has only its namespace. */
+  aloneMs: number[];
+}
+
+/** The work that is measured on one cluster. */
+interface History {
+  /** Runs a scheduled read, and returns the number of items that it wrote. */
+  record(): Promise<number>;
+  investigate(): Promise<void>;
 }
 
 /**
@@ -38,10 +47,9 @@ interface Samples {
  * lists, and an incident 1.5 times what it takes when its namespace is alone in the cluster.
  */
 export async function benchmarkChangeHistory(): Promise<Measurement[]> {
-  const small = await withSmallCluster(measure);
-  const large = await withLargeCluster(async (controlPlane) => {
-    await populateNamespace(createKubeClient(controlPlane.kubeconfigs.admin));
-    return measure(controlPlane);
+  const samples = await withLargeCluster(async (large) => {
+    await populateNamespace(createKubeClient(large.kubeconfigs.admin));
+    return withSmallCluster((small) => measure(large, small));
   });
   const load = await sampleSystemLoad();
   return [
@@ -50,17 +58,17 @@ export async function benchmarkChangeHistory(): Promise<Measurement[]> {
       id: 'history-scheduled-read',
       description: 'scheduled read of 5,000 pods without changes',
       unit: 'ms',
-      values: large.scheduledMs,
-      baseline: { description: 'raw metadata lists, one connection', values: large.rawMs },
+      values: samples.scheduledMs,
+      baseline: { description: 'raw metadata lists, one connection', values: samples.rawMs },
       target: { maxRatio: 1.5 },
-      notes: [`the first read took ${large.firstReadMs.toFixed(0)} ms`],
+      notes: [`the first read took ${samples.firstReadMs.toFixed(0)} ms`],
     }),
     createMeasurement({
       load,
       id: 'history-writes',
       description: 'items that such a read writes',
       unit: 'items',
-      values: large.writtenItems,
+      values: samples.writtenItems,
       target: { max: 10 },
     }),
     createMeasurement({
@@ -68,8 +76,8 @@ export async function benchmarkChangeHistory(): Promise<Measurement[]> {
       id: 'history-incident',
       description: 'record, collect and analyze one namespace beside 5,000 pods',
       unit: 'ms',
-      values: large.incidentMs,
-      baseline: { description: 'the same namespace alone', values: small.incidentMs },
+      values: samples.incidentMs,
+      baseline: { description: 'the same namespace alone', values: samples.aloneMs },
       target: { maxRatio: 1.5 },
     }),
   ];
@@ -81,17 +89,47 @@ async function time(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - startTime;
 }
 
-const measure = (controlPlane: ControlPlane): Promise<Samples> =>
+/** Alternates between the two clusters, so that other load on the machine affects a run and its baseline alike. */
+const measure = (largeCluster: ControlPlane, smallCluster: ControlPlane): Promise<Samples> =>
+  withHistory(largeCluster, (large) =>
+    withHistory(smallCluster, (small) => measurePairs(large, small, largeCluster.kubeconfigs.reader)),
+  );
+
+async function measurePairs(large: History, small: History, kubeconfig: string): Promise<Samples> {
+  const paths = listRecordedTypes([]).map((type) => getCollectionPath(type, undefined));
+  const samples: Samples = {
+    firstReadMs: await time(large.record),
+    rawMs: [],
+    scheduledMs: [],
+    writtenItems: [],
+    incidentMs: [],
+    aloneMs: [],
+  };
+  await small.record();
+  await large.investigate();
+  await small.investigate();
+  for (let run = 0; run < runs; run += 1) {
+    samples.rawMs.push((await measureRawRequests(kubeconfig, paths, metadataListType)).ms);
+    samples.scheduledMs.push(await time(async () => samples.writtenItems.push(await large.record())));
+    samples.incidentMs.push(await time(large.investigate));
+    // Each incident follows a scheduled read of its own cluster.
+    await small.record();
+    samples.aloneMs.push(await time(small.investigate));
+  }
+  return samples;
+}
+
+const withHistory = <T>(controlPlane: ControlPlane, use: (history: History) => Promise<T>): Promise<T> =>
   withTempDir(async (folder) => {
     const database = openDatabase(`${folder}/history.db`);
     try {
-      return await measureReads(controlPlane, createSqliteStore(database));
+      return await use(await openHistory(controlPlane, createSqliteStore(database)));
     } finally {
       database.close();
     }
   });
 
-async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promise<Samples> {
+async function openHistory({ kubeconfigs }: ControlPlane, sqlite: Store): Promise<History> {
   let written = 0;
   const write: Store['write'] = (writes) => {
     written += writes.length;
@@ -106,7 +144,8 @@ async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promi
   ]);
   const client = { ...(await clusters.open(ref.cluster, 'reader')), getRedactionKey: async () => 'key' };
 
-  async function record(): Promise<void> {
+  async function record(): Promise<number> {
+    written = 0;
     const recording = await loadItem(store, schemas.recording, keys.recording(ref.tenant, ref.cluster));
     if (recording?.value.openGaps.length)
       throw new Error(`Unexpected gaps: ${JSON.stringify(recording.value.openGaps)}`);
@@ -119,6 +158,7 @@ async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promi
       isForIncident: false,
     };
     await recordCluster(ports, request);
+    return written;
   }
   async function investigate(): Promise<void> {
     const at = systemClock.now();
@@ -129,22 +169,5 @@ async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promi
     const { findings } = diagnose(state, scope);
     if (findings.length < brokenDeployments.length) throw new Error(`Only ${findings.length} findings`);
   }
-
-  const paths = listRecordedTypes([]).map((type) => getCollectionPath(type, undefined));
-  const samples: Samples = {
-    firstReadMs: await time(record),
-    rawMs: [],
-    scheduledMs: [],
-    writtenItems: [],
-    incidentMs: [],
-  };
-  await investigate();
-  for (let run = 0; run < runs; run += 1) {
-    samples.rawMs.push((await measureRawRequests(kubeconfigs.reader, paths, metadataListType)).ms);
-    written = 0;
-    samples.scheduledMs.push(await time(record));
-    samples.writtenItems.push(written);
-    samples.incidentMs.push(await time(investigate));
-  }
-  return samples;
+  return { record, investigate };
 }
