@@ -19,6 +19,11 @@ const maxEmptyPages = 20;
 const maxValues = { response: 2_500_000, list: 10_000_000 };
 /** A server that sends one object at a time must not choose the number of requests. */
 const maxPages = 1000;
+/**
+ * Matches managed fields as the API server writes them. They are about a third of a pod list, so they are not even parsed.
+ * Any bracket ends an attempt, which keeps the search linear. Those that have another form are removed after parsing.
+ */
+const managedFieldsText = /,"managedFields":\[(?:[^"[\]]*"[^"\\[\]]*(?:\\"[^"\\[\]]*){0,20}"){0,5000}[^"[\]]*\]/g;
 /** A server that cannot reduce objects to their metadata sends all of them. */
 export const metadataListType = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
 
@@ -98,11 +103,13 @@ export async function listCollection(
     }
     if (response.status !== 200) throw mapApiError(response, { verb: 'list', resource, caller });
     bytes += response.body.length;
-    const { items, metadata } = parseResponse(ListPage, response, resource, meter);
+    const text = response.body.toString('utf8');
+    const page = omitManagedFields ? text.replace(managedFieldsText, '') : text;
+    const { items, metadata } = parseText(ListPage, page, resource, meter);
     for (const item of items ?? []) {
       const object = toKubeObject(item, collection) ?? throwInvalidResponse(resource);
-      // Dropped per page to keep peak memory low: managed fields are about a third of a pod list.
-      if (omitManagedFields) object.metadata = withoutManagedFields(object.metadata);
+      if (omitManagedFields && 'managedFields' in object.metadata)
+        object.metadata = withoutManagedFields(object.metadata);
       objects.push(object);
     }
     const exceededLimit =
@@ -152,14 +159,12 @@ function throwInvalidResponse(resource: string): never {
  * @throws MendgateError `Unavailable` if it does not match the schema, for example a proxy's sign-in page, or
  * `TooLarge` if it has too many values.
  */
-export function parseResponse<T>(
-  schema: z.ZodType<T>,
-  response: HttpResponse,
-  resource: string,
-  meter = new JsonMeter(maxValues.response),
-): T {
+export const parseResponse = <T>(schema: z.ZodType<T>, response: HttpResponse, resource: string): T =>
+  parseText(schema, response.body.toString('utf8'), resource, new JsonMeter(maxValues.response));
+
+function parseText<T>(schema: z.ZodType<T>, text: string, resource: string, meter: JsonMeter): T {
   try {
-    return schema.parse(parseJson(response.body.toString('utf8'), meter));
+    return schema.parse(parseJson(text, meter));
   } catch (error) {
     if (error instanceof MendgateError)
       throw new MendgateError('TooLarge', `${resource}: ${error.message}`, 'Limit the request to one namespace.');
