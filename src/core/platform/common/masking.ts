@@ -30,6 +30,9 @@ const configurationFields = new Set([
 const identifyingField =
   /^(?:name|key|labels|matchLabels|matchExpressions|selector|nodeSelector|image|uid|caBundle|by)$|(?:Name|ID|Id)$/;
 
+/** Short text, counters, IPv4 addresses and timestamps. Only a tenant's own patterns can match them. */
+const systemValue = /^(?:.{0,5}|\d{1,12}|(?:\d{1,3}\.){3}\d{1,3}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z)$/;
+
 const findPersonalData = (text: string): Span[] => [...findIdentifiers(text), ...findContactDetails(text)];
 
 /** Creates a masker that replaces each value with the result of `replace`. */
@@ -44,12 +47,12 @@ export function createMasker(replace: Replacer): Masker {
   const maskText = memoize((text) => mask(text, findPasswordForms));
   // A field's value has a name, so only a log or message can have a token that stands alone.
   const maskLog = memoize((log) => mask(log, (text) => [...findPasswordForms(text), ...findLoneTokens(text)]));
-  const maskEntry = memoize((entry) => {
-    const end = entry.indexOf('\0');
-    return mask(entry.slice(end + 1), (text) => findUnknownValues(text, entry.slice(0, end)));
+  const getValueMasker = memoize((key) => {
+    const name = key.replaceAll('\0', '');
+    return memoize((value) => mask(value, (text) => findUnknownValues(text, name)));
   });
   const isIdentifying = memoize((key) => identifyingField.test(key));
-  const maskValue = (name: string, value: string) => maskEntry(`${name.replaceAll('\0', '')}\0${value}`);
+  const maskValue = (name: string, value: string) => getValueMasker(name)(value);
 
   function visitConfiguration(value: unknown, key: string): unknown {
     if (typeof value === 'string') return maskValue(key, value);
@@ -68,7 +71,8 @@ export function createMasker(replace: Replacer): Masker {
       return mapChildren(value, (child, name) => (name === 'value' ? maskValue(value.name, value.value) : child));
     if (configurationFields.has(key)) return visitConfiguration(value, key);
     if (isIdentifying(key)) return value;
-    return typeof value === 'string' ? maskText(value) : mapChildren(value, visit);
+    if (typeof value !== 'string') return mapChildren(value, visit);
+    return systemValue.test(value) && getOwnPatterns().length === 0 ? value : maskText(value);
   }
 
   return {

@@ -24,8 +24,11 @@ const harmlessText =
   /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20}(?:\.[\da-f]{16})?)$/;
 const maxPasses = 4;
 
+/** Harmless text is not cached either, because most names are unique and would displace the texts that recur. */
+const skipHarmless = (redact: (text: string) => string) => (text: string) =>
+  harmlessText.test(text) ? text : redact(text);
+
 function replaceInText(original: string, replace: Replacer, isConfiguration = false): string {
-  if (harmlessText.test(original)) return original;
   let text = original;
   // A replacement can change how the surrounding quotes are read, so repeat until nothing is found.
   for (let pass = 0; pass < maxPasses; pass++) {
@@ -64,8 +67,8 @@ export function memoize<T>(scan: (text: string) => T): (text: string) => T {
 
 /** Creates a redactor that replaces each secret with the result of `replace`. */
 export function createRedactor(replace: Replacer): Redactor {
-  const text = memoize((input) => replaceInText(input, replace));
-  const configuration = memoize((input) => replaceInText(input, replace, true));
+  const text = skipHarmless(memoize((input) => replaceInText(input, replace)));
+  const configuration = skipHarmless(memoize((input) => replaceInText(input, replace, true)));
   const classifyField = memoize(classifyName);
   const cleanCommands = new Set<string>();
 
@@ -147,11 +150,12 @@ export function createRedactor(replace: Replacer): Redactor {
 export const isStrings = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'string');
 
+const hideCredentials = skipHarmless((text) => replaceInText(text, hide));
 const hideIdentifiers = (text: string): string =>
   replaceSpans(text, mergeSpans([...findIdentifiers(blankIgnoredText(text))]), hide);
 
 /** Replaces recognizable credentials and personal identifiers with `secret:redacted`. Existing placeholders are kept. */
-export const redactText = (text: string): string => hideIdentifiers(replaceInText(text, hide));
+export const redactText = (text: string): string => hideIdentifiers(hideCredentials(text));
 
 /** Redacts every string in a JSON value, using field names, name/value pairs and command lines as context. */
 export function redactJson<T>(value: T): T {

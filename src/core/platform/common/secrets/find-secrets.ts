@@ -115,7 +115,7 @@ const vendorRules = secretlintRules.filter(({ meta }) => !unusedRules.test(meta.
 /** Runs secretlint's rules directly, because its engine is asynchronous. */
 function findVendorTokens(content: string): Span[] {
   const spans: Span[] = [];
-  if (!/[A-Za-z\d]{16}/.test(content)) return spans;
+  if (!/(?<![A-Za-z\d])[A-Za-z\d]{16}/.test(content)) return spans;
   const context = { createTranslator: () => () => '', report: ({ range }: { range: Span }) => spans.push(range) };
   for (const rule of vendorRules) rule.create(context, {}).file?.({ content });
   return spans;

@@ -93,6 +93,7 @@ export const isPasswordLike = (value: string): boolean =>
 
 /** Whether a value looks randomly generated: it has mixed case, and little of it forms words. */
 export function isGenerated(text: string): boolean {
+  if (!/[A-Z]/.test(text)) return false;
   const value = removePublicForms(text);
   const changes = value.match(/[a-z]\d*[A-Z]|[A-Z]\d+[a-z]|[A-Z]{2}[a-z]/g)?.length ?? 0;
   if (changes < Math.max(2, value.length / 16)) return false;

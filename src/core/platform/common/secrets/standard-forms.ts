@@ -32,10 +32,12 @@ const publicForms = [
   /&(?<==[\w.,%+/:&-]{0,100}&)(?:amp;)?(?=[A-Za-z][\w.-]{0,60}=[^\s=])/,
 ];
 const publicForm = new RegExp(publicForms.map(({ source }) => source).join('|'), 'g');
+/** Each public form contains one of these. Most texts have none, and they are much faster to search for. */
+const publicMarker = /arn:aws|mrk-|-\d[_:]|[-:](?<=[\dA-Fa-f]{8}.)|\/sqs\.|&/;
 
 /** Overwrites the text whose form shows that it is public with U+E000, keeping all offsets, so that only the rest is judged. */
 export const blankPublicForms = (text: string): string =>
-  text.replace(publicForm, (match) => '\ue000'.repeat(match.length));
+  publicMarker.test(text) ? text.replace(publicForm, (match) => '\ue000'.repeat(match.length)) : text;
 
 /** Removes the text whose form shows that it is public. */
 export const removePublicForms = (text: string): string => text.replace(publicForm, '');
