@@ -10,7 +10,7 @@ import { SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { verificationKinds, workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import { createClusterState, getClusterState } from '../../evidence/state/cluster-state.ts';
 import type { LogQuery } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
@@ -78,7 +78,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
   }
   const canFollow = async (called: string) => !namespaces.has(called) && mayFollow(called);
   for (const caller of namespaces)
-    for (const called of listCalledNamespaces(createClusterState(record), caller))
+    for (const called of listCalledNamespaces(getClusterState(record), caller))
       if (namespaces.size <= maxCalledNamespaces && (await canFollow(called))) await follow(called);
   if ((await canFollow(systemNamespace)) && (await probeSystem(options, record))) await follow(systemNamespace);
   return addDrainReads(options, record, namespace);
@@ -87,9 +87,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
 /** A drain moves the pods of every namespace. Its reads are kept only if the pods could be listed, and all may be shown. */
 async function addDrainReads(options: CollectOptions, record: ClusterStateRecord, namespace: string) {
   const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
-  const queries = getDrainQueries(createClusterState(record), namespace).filter(
-    (query) => !known.has(formatQuery(query)),
-  );
+  const queries = getDrainQueries(getClusterState(record), namespace).filter((query) => !known.has(formatQuery(query)));
   if (queries.length === 0 || !(await options.mayFollow?.(systemNamespace))) return record;
   const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
   const reads = await runQueries({ ...options, redactor }, queries, {});
@@ -140,13 +138,8 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
   const reads = mergeChanges([...results, ...getUnlistedNamespaceGaps(options, kinds)], changes, namespace);
   const at = (options.useClusterClock ? options.cluster.toClusterTime?.(options.at) : undefined) ?? options.at;
   let skipped: KubeObject[] = [];
-  const record = (): ClusterStateRecord => ({
-    schema: 'mendgate.cluster-state/1',
-    source,
-    at,
-    reads: [...reads],
-    ...(skipped.length > 0 && { skippedWorkloads: skipped.map(toTarget) }),
-  });
+  // The record is replaced only when it gains reads, so that later steps reuse what the last round worked out.
+  let record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source, at, reads };
   const completed = new Set(queries.map(formatQuery));
   // A snapshot stores current and previous logs in separate files, which may differ.
   const resolveEquivalent = options.cluster.hasLocalLogs
@@ -155,7 +148,7 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
   let budget = settings.maxFollowUpQueries;
   async function followUp(focus: readonly Resource[]): Promise<void> {
     for (let round = 0; round < maxRounds && budget > 0; round += 1) {
-      const state = createClusterState(record());
+      const state = getClusterState(record);
       skipped = listUnrelatedWorkloads(state, scope, focus);
       const next = planFollowUpQueries(state, scope, { hasLocalLogs: cluster.hasLocalLogs, skipped })
         .filter((query) => !completed.has(formatQuery(query)))
@@ -163,25 +156,27 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
       if (next.length === 0) break;
       for (const query of next) completed.add(formatQuery(query));
       budget -= next.length;
-      reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
+      const added = await runQueries({ ...options, redactor, at }, next, { resolveEquivalent });
+      record = { ...record, reads: [...record.reads, ...added] };
     }
   }
   await followUp(alerting);
-  if (skipped.length > 0 && !isExplainedOnPath(createClusterState(record()), scope, alerting)) await followUp([]);
-  return completeLogs({ ...options, redactor, at }, record());
+  if (skipped.length > 0 && !isExplainedOnPath(getClusterState(record), scope, alerting)) await followUp([]);
+  if (skipped.length > 0) record = { ...record, skippedWorkloads: skipped.map(toTarget) };
+  return completeLogs({ ...options, redactor, at }, record);
 }
 
 /** Reads the long logs of failing pods by time, or all if there are few, and asks log stores for the missing ones. */
 async function completeLogs(context: CollectOptions & QueryContext, first: ClusterStateRecord) {
   function listSelected() {
-    const state = createClusterState(first);
+    const state = getClusterState(first);
     const { candidates } = findCandidates(state, context.scope, []);
     return candidates.flatMap((workload) => getUnhealthyPodLogQueries(state, workload));
   }
   const reads = await addLogHistory(context, () => context, first.reads, { listSelected, withOthers: true });
-  const record = { ...first, reads };
+  const record = reads.every((read, index) => read === first.reads[index]) ? first : { ...first, reads };
   if (!hasLogStore(context.cluster.evidenceSources)) return record;
-  const requests = listMissingLogs(createClusterState(record), context.scope);
+  const requests = listMissingLogs(getClusterState(record), context.scope);
   return addStoredLogs(context, record, requests);
 }
 

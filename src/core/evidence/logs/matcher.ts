@@ -1,3 +1,4 @@
+import { memoize } from '../../platform/common/redaction.ts';
 import { parseLoggedAddress } from './address.ts';
 import { type LogEntry, pythonTraceback } from './entries.ts';
 import { isDependencySignal } from './resolved.ts';
@@ -74,11 +75,11 @@ const variableTokens = /[0-9a-f]{4,64}/g;
 
 /**
  * Creates a matcher for the lines of one log. Each line yields at most one error, one crash and one failed request.
- * Pattern selection is cached for lines that differ only in IDs.
+ * A repeated line is matched once, and pattern selection is cached for lines that differ only in IDs.
  */
 export function createLineMatcher(): (line: string) => LogMatch[] {
   const cache = new Map<string, readonly ErrorSignature[]>();
-  return (line) => {
+  return memoize((line) => {
     if (!errorKeywords.test(line.toLowerCase())) return [];
     const key = line.replace(variableTokens, '0');
     const cached = cache.get(key);
@@ -91,7 +92,7 @@ export function createLineMatcher(): (line: string) => LogMatch[] {
       ...(pattern.hasRemoteAddress ? parseLoggedAddress(text) : {}),
       ...readCaptures(pattern.regex.exec(text)?.groups),
     }));
-  };
+  });
 }
 
 /** A server also closes a connection after it has refused a login, so a lost connection is no reason. */

@@ -1,4 +1,4 @@
-import type * as z from 'zod';
+import * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import { Lease, Node } from '../../../contracts/kubernetes/cluster.ts';
 import {
@@ -55,16 +55,19 @@ function parseObject<T>(schema: z.ZodType<T>, object: KubeObject): ParseResult<T
 type ParseResult<T> = { value: T } | { reason: string };
 
 /** Caches by object identity, because the same objects appear in many lists. */
-function createObjectParser<T>(schema: z.ZodType<T>): (object: KubeObject) => ParseResult<T> {
+function createObjectParser<T>(getSchema: () => z.ZodType<T>): (object: KubeObject) => ParseResult<T> {
   const cache = new WeakMap<KubeObject, ParseResult<T>>();
   return (object) => {
     const cached = cache.get(object);
     if (cached !== undefined) return cached;
-    const result = parseObject(schema, object);
+    const result = parseObject(getSchema(), object);
     cache.set(object, result);
     return result;
   };
 }
+
+/** A compiled schema is three times as fast, but compiling it takes as long as parsing a few hundred objects. */
+const minCompiledObjects = 500;
 
 /**
  * Creates a parser for lists of one kind. The same input array always yields the same result object, so callers can use
@@ -72,10 +75,12 @@ function createObjectParser<T>(schema: z.ZodType<T>): (object: KubeObject) => Pa
  */
 export function createListParser<T>(schema: z.ZodType<T>): (objects: readonly KubeObject[]) => ParsedList<T> {
   const cache = new WeakMap<readonly KubeObject[], ParsedList<T>>();
-  const parse = createObjectParser(schema);
+  let compiled: z.ZodType<T> | undefined;
+  const parse = createObjectParser(() => compiled ?? schema);
   return (objects) => {
     const cached = cache.get(objects);
     if (cached !== undefined) return cached;
+    if (objects.length >= minCompiledObjects) compiled ??= z.compile(schema);
     const valid: T[] = [];
     const invalid: { object: KubeObject; reason: string }[] = [];
     for (const object of objects) {
@@ -96,4 +101,4 @@ export const parseServices = createListParser(Service);
 export const parseNodes = createListParser(Node);
 export const parseLeases = createListParser(Lease);
 /** Parses a workload with the Deployment schema. StatefulSets and DaemonSets have the same selector and template. */
-export const parseWorkload: (object: KubeObject) => ParseResult<WorkloadObject> = createObjectParser(Deployment);
+export const parseWorkload: (object: KubeObject) => ParseResult<WorkloadObject> = createObjectParser(() => Deployment);
