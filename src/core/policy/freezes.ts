@@ -6,8 +6,18 @@ import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { conclude, type Stage } from './stage.ts';
 
+/** One decision asks twice for the same time, and converting it to a time zone is slow. */
+const lastChecks = new WeakMap<Freeze, { now: Instant; isActive: boolean }>();
+
+function isActive(freeze: Freeze, now: Instant): boolean {
+  const last = lastChecks.get(freeze);
+  const check = last?.now === now ? last : { now, isActive: coversTime(freeze, now) };
+  lastChecks.set(freeze, check);
+  return check.isActive;
+}
+
 /** Compares wall-clock times, so that daylight saving time needs no special case. */
-function isActive({ timeZone, start, end, weekly }: Freeze, now: Instant): boolean {
+function coversTime({ timeZone, start, end, weekly }: Freeze, now: Instant): boolean {
   const local = toLocalTime(now, timeZone);
   if ((start !== undefined && local < start) || (end !== undefined && local >= end)) return false;
   const asUtc = `${local}:00.000Z`;
