@@ -30,8 +30,8 @@ const configurationFields = new Set([
 const identifyingField =
   /^(?:name|key|labels|matchLabels|matchExpressions|selector|nodeSelector|image|uid|caBundle|by)$|(?:Name|ID|Id)$/;
 
-/** Short text, counters, IPv4 addresses and timestamps. Only a tenant's own patterns can match them. */
-const systemValue = /^(?:.{0,5}|\d{1,12}|(?:\d{1,3}\.){3}\d{1,3}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z)$/;
+/** Text without a digit or `@`, counters, IPv4 addresses and timestamps. Only a tenant's own patterns can match them. */
+const unmaskedForm = /^(?:[^\d@]*|\d{1,12}|(?:\d{1,3}\.){3}\d{1,3}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z)$/;
 
 const findPersonalData = (text: string): Span[] => [...findIdentifiers(text), ...findContactDetails(text)];
 
@@ -72,7 +72,7 @@ export function createMasker(replace: Replacer): Masker {
     if (configurationFields.has(key)) return visitConfiguration(value, key);
     if (isIdentifying(key)) return value;
     if (typeof value !== 'string') return mapChildren(value, visit);
-    return systemValue.test(value) && getOwnPatterns().length === 0 ? value : maskText(value);
+    return unmaskedForm.test(value) && getOwnPatterns().length === 0 ? value : maskText(value);
   }
 
   return {
