@@ -1,5 +1,6 @@
 import { type ClientRequest, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
+import { performance } from 'node:perf_hooks';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { RequestLimits } from './connection.ts';
@@ -24,6 +25,8 @@ export interface HttpResponse {
   body: Buffer;
   /** Time spent receiving the body. */
   durationMs: number;
+  /** The part of that time in which this process had nothing else to do. */
+  idleMs: number;
 }
 /** The result of one attempt. `retryable` marks transient network errors. */
 export type RequestOutcome =
@@ -105,6 +108,7 @@ async function readBody(response: IncomingMessage, { maxBytes }: HttpRequest): P
     stream = gunzip;
   }
   const startedAt = performance.now();
+  const loopAtStart = performance.eventLoopUtilization();
   const chunks: Buffer[] = [];
   let bytes = 0;
   try {
@@ -120,7 +124,9 @@ async function readBody(response: IncomingMessage, { maxBytes }: HttpRequest): P
     if (!response.complete) response.destroy();
   }
   const { statusCode: status = 0, headers } = response;
-  return { is: 'reply', status, headers, body: Buffer.concat(chunks), durationMs: performance.now() - startedAt };
+  const durationMs = performance.now() - startedAt;
+  const idleMs = performance.eventLoopUtilization(loopAtStart).idle;
+  return { is: 'reply', status, headers, body: Buffer.concat(chunks), durationMs, idleMs };
 }
 
 function toFailure(cause: unknown): RequestOutcome {

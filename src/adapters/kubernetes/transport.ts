@@ -47,7 +47,9 @@ export function createTransport(connection: Connection, limits: RequestLimits): 
   let compress = !local;
   const recordThroughput = (outcome: RequestOutcome): void => {
     if (outcome.is !== 'reply' || outcome.body.length < minThroughputSampleBytes) return;
-    compress ||= outcome.body.length < (outcome.durationMs / 1000) * limits.slowBytesPerSecond;
+    // The time in which this process worked on other responses says nothing about the network.
+    const waitedSeconds = Math.max(outcome.idleMs, 1) / 1000;
+    compress ||= outcome.body.length < waitedSeconds * limits.slowBytesPerSecond;
   };
 
   let clockSkewMs = 0;
