@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
@@ -24,6 +25,9 @@ const maxPages = 1000;
  * Any bracket ends an attempt, which keeps the search linear. Those that have another form are removed after parsing.
  */
 const managedFieldsText = /,"managedFields":\[(?:[^"[\]]*"[^"\\[\]]*(?:\\"[^"\\[\]]*){0,20}"){0,5000}[^"[\]]*\]/g;
+/** Captures the continue token where the API server writes it, which is before the items. */
+const leadingToken =
+  /^\{"kind":"\w+","apiVersion":"[\w./-]+","metadata":\{"resourceVersion":"\d+","continue":"([\w-]+)"/;
 /** A server that cannot reduce objects to their metadata sends all of them. */
 export const metadataListType = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
 
@@ -87,9 +91,14 @@ export async function listCollection(
   const meter = new JsonMeter(maxValues.response, maxValues.list);
   const deadline = performance.now() + limits.listMs;
   let token = '';
-  for (;;) {
+  let nextPage: Promise<HttpResponse> | undefined;
+  function readPage(): Promise<HttpResponse> {
     const path = `${base}?limit=${limits.pageSize}${selector}${token && `&continue=${encodeURIComponent(token)}`}`;
-    const response = await transport.read({ method: 'GET', path, accept, maxBytes: limits.maxBytes - bytes });
+    return transport.read({ method: 'GET', path, accept, maxBytes: limits.maxBytes - bytes });
+  }
+  for (;;) {
+    const response = await (nextPage ?? readPage());
+    nextPage = undefined;
     // The continue token expired. Restart once, because pages from different resource versions are inconsistent.
     if (response.status === 410 && token !== '' && !restarted) {
       [restarted, bytes, objects.length] = [true, 0, 0];
@@ -104,6 +113,13 @@ export async function listCollection(
     if (response.status !== 200) throw mapApiError(response, { verb: 'list', resource, caller });
     bytes += response.body.length;
     const text = response.body.toString('utf8');
+    token = leadingToken.exec(text)?.[1] ?? '';
+    if (token !== '') {
+      // The server prepares the next page while this one is parsed. If this one fails, nothing awaits the next.
+      nextPage = readPage();
+      nextPage.catch(() => undefined);
+      await setImmediate();
+    }
     const page = omitManagedFields ? text.replace(managedFieldsText, '') : text;
     const { items, metadata } = parseText(ListPage, page, resource, meter);
     for (const item of items ?? []) {
@@ -120,7 +136,7 @@ export async function listCollection(
         `list ${resource}: more than ${exceededLimit}`,
         'Limit the request to one namespace.',
       );
-    token = metadata?.continue ?? '';
+    token ||= metadata?.continue ?? '';
     if (token === '') return objects;
     // A filtering proxy may return a few empty pages. Many in a row indicate endless pagination.
     emptyPages = items?.length ? 0 : emptyPages + 1;

@@ -30,9 +30,18 @@ test('paginates a list and adds apiVersion and kind to its items', { tags: ['slo
   ]);
 });
 
-test('a brief list drops managedFields and keeps unknown fields', async () => {
-  const managedFields = [{ manager: 'kubelet' }];
-  const spec = { futureField: { default: 1 } };
+test('requests each page once if its token precedes the items', async () => {
+  const { cluster, requests } = await connectToFakeServer((_request, requestNumber) => {
+    const metadata = { resourceVersion: '7', continue: ['a', 'b'][requestNumber - 1] };
+    return { body: { ...page(requestNumber, 1).body, metadata } };
+  });
+  expect(await cluster.list('Pod')).toHaveLength(3);
+  expect(requests.map(({ url }) => url.searchParams.get('continue'))).toEqual([null, 'a', 'b']);
+});
+
+test.each(['kubelet', '"}]},"a":[\\'])('a brief list drops only the managedFields of manager %s', async (manager) => {
+  const managedFields = [{ manager, fieldsV1: { 'k:{"name":"app"}': {} } }];
+  const spec = { futureField: { default: 1 }, text: ',"managedFields":[]' };
   const { cluster } = await connectToFakeServer(() => ({
     body: { items: [{ metadata: { name: 'cart', managedFields }, spec }] },
   }));
