@@ -12,6 +12,7 @@ import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
 import type { SlackRecipient, SlackReply } from '../../contracts/channels/slack.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
+import { fetchWithSizeLimit } from '../shared/http.ts';
 import { DeliveryError, type Driver, isForChat, splitFacts, timeoutMs } from './driver.ts';
 
 const ignore = () => {};
@@ -30,6 +31,7 @@ const logger: Logger = {
 const getClientOptions = () => ({
   slackApiUrl: process.env.MENDGATE_SLACK_API_URL ?? 'https://slack.com/api/',
   timeout: timeoutMs,
+  fetch: fetchWithSizeLimit,
   retryConfig: { retries: 0 },
   rejectRateLimitedCalls: true,
 });

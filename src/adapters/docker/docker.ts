@@ -1,3 +1,5 @@
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
 import type Dockerode from 'dockerode';
 import pRetry from 'p-retry';
 import * as z from 'zod';
@@ -14,6 +16,8 @@ const frameHeaderBytes = 8;
 /** An executor must return within a minute. */
 const writeTimeoutSeconds = 45;
 const inspectTimeoutSeconds = 10;
+/** The list of containers takes a few kilobytes for each. */
+const maxResponseBytes = 16_000_000;
 
 /** Opens the Docker or Podman API at `DOCKER_HOST` for GET requests only. */
 export async function openContainerReader(timeoutSeconds: number): Promise<ContainerReader> {
@@ -74,14 +78,36 @@ export function createDocker(host: string | undefined): Docker {
 
 async function connect(host: string | undefined, timeoutSeconds: number): Promise<Call> {
   const { default: Client } = await import('dockerode');
-  const abortSignal = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
+  const timeout = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
   return async (send) => {
+    const tooLarge = new AbortController();
+    const abortSignal = AbortSignal.any([timeout, tooLarge.signal]);
     try {
-      return await send(new Client(toClientOptions(host)), { abortSignal });
+      const client = new Client(toClientOptions(host));
+      limitResponses(client, () => tooLarge.abort());
+      return await send(client, { abortSignal });
     } catch (error) {
-      throw translateError(abortSignal.aborted ? new Error(`no response in ${timeoutSeconds} s`) : (error as Error));
+      if (!abortSignal.aborted) throw translateError(error as Error);
+      const problem = timeout.aborted
+        ? `no response in ${timeoutSeconds} s`
+        : `the response exceeds ${maxResponseBytes} bytes`;
+      throw translateError(new Error(problem));
     }
   };
+}
+
+/** The client buffers a response of any size, so the bytes are counted at its socket. It ignores the agent for SSH. */
+function limitResponses({ modem }: Dockerode, onExceeded: () => void): void {
+  const agent = 'protocol' in modem && modem.protocol === 'https' ? new HttpsAgent() : new HttpAgent();
+  const openSocket = agent.createConnection.bind(agent);
+  agent.createConnection = (...options) => {
+    let bytes = 0;
+    return openSocket(...options)?.on('data', (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes > maxResponseBytes) onExceeded();
+    });
+  };
+  Object.assign(modem, { agent });
 }
 
 function toClientOptions(host: string | undefined): Dockerode.DockerOptions {

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { SingleSignOn, SsoProfile } from '../../core/platform/ports/sign-on.ts';
+import { fetchWithSizeLimit } from '../shared/http.ts';
 
 /** The registration of Mendgate at an OIDC provider. */
 export interface OidcClientOptions {
@@ -76,6 +77,7 @@ function discover({ issuer, clientId, clientSecret }: OidcClientOptions): Promis
   const url = new URL(issuer);
   return oidc.discovery(url, clientId, undefined, authenticate, {
     timeout: timeoutSeconds,
+    [oidc.customFetch]: fetchWithSizeLimit,
     execute: [oidc.enableNonRepudiationChecks, ...(url.protocol === 'http:' ? [oidc.allowInsecureRequests] : [])],
   });
 }

@@ -44,6 +44,26 @@ export async function fetchText(
   }
 }
 
+const maxApiResponseBytes = 1_000_000;
+
+/**
+ * A `fetch` for the client library of an API that answers with short texts. Such a library reads a body of any size.
+ *
+ * @throws MendgateError `TooLarge` if the body exceeds the size limit after decompression.
+ */
+export async function fetchWithSizeLimit(url: string | URL, init?: object): Promise<Response> {
+  const response = await fetch(url, init);
+  const text = await readBody(response, maxApiResponseBytes);
+  if (text === undefined)
+    throw new MendgateError(
+      'TooLarge',
+      `the response of ${new URL(url).host} exceeds ${maxApiResponseBytes} bytes`,
+      'Check the configured address.',
+    );
+  // Some statuses do not allow a body, even an empty one.
+  return new Response(text || null, response);
+}
+
 /** The error from `fetch` would quote the value, which is often a token. */
 function assertValidHeaders(headers: Record<string, string>): void {
   for (const [name, value] of Object.entries(headers))

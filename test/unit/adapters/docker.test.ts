@@ -22,6 +22,11 @@ test('sets a memory limit again if the container exited during the update', asyn
   expect(listUpdates()).toEqual([limits, limits]);
 });
 
+test('stops reading a response that is too large', async () => {
+  const { url } = await serve((_, response) => response.end(Buffer.alloc(17_000_000, ' ')));
+  await expect(createDocker(url.replace('http:', 'tcp:')).inspect('web')).rejects.toThrow('the response exceeds');
+});
+
 test('does not repeat an update that is forbidden', async () => {
   const { docker, listUpdates } = await startDocker(403, 'Forbidden by the proxy');
   await expect(docker.setMemoryLimit('web', 128)).rejects.toMatchObject({ code: 'Forbidden' });
