@@ -69,8 +69,9 @@ export async function deleteContent(
 }
 
 /**
- * Deletes an object unless another incident needs it. Each incident needs the payloads of its alerts, and an unseen
- * escalation also needs its evidence. An erasure deletes evidence regardless, because it is how a leaked secret is removed.
+ * Deletes an object unless another incident needs it. Each incident needs the payloads of its alerts. Evidence is left
+ * to an incident that expires later, which then deletes it. An erasure deletes evidence regardless, because it is how a
+ * leaked secret is removed.
  */
 export async function releaseObject(
   { store, objects }: DeletionPorts,
@@ -79,12 +80,14 @@ export async function releaseObject(
 ): Promise<void> {
   const partitions = new Set(leaving.map(({ tenant, id }) => incidentPartition(tenant, id)));
   const isErasure = leaving.some(({ erasedAt }) => erasedAt !== undefined);
+  const expiresLater = (other: Incident) =>
+    isUnseenEscalation(other) || leaving.every(({ updatedAt }) => updatedAt < other.updatedAt);
   for await (const { pk, type } of iterateIndex(store, { list: indexes.objectReferences(sha256), limit: 100 })) {
     if (partitions.has(pk)) continue;
     partitions.add(pk);
     const other = (await loadItem(store, schemas.incident, { ...keys.incident('', ''), pk }))?.value;
     if (other === undefined || other.erasedAt !== undefined) continue;
-    if (type === schemas.alert.type || (isUnseenEscalation(other) && !isErasure)) return;
+    if (type === schemas.alert.type || (expiresLater(other) && !isErasure)) return;
   }
   await objects.remove(sha256);
 }

@@ -144,6 +144,20 @@ describe('after the retention period', () => {
     expect(await server.ports.objects.get(digest)).toBeUndefined();
   });
 
+  test('deletes shared evidence with the last incident that used it', async () => {
+    const { server, ids } = await setupEscalations();
+    const [first = '', last = ''] = ids;
+    const exportEvidence = (id: string) => server.send('GET', `/api/v1/incidents/${id}/snapshot`, { as: 'owner' });
+    await sendCommand(server, first, 'close');
+    server.age(60 * day);
+    await sendCommand(server, last, 'close');
+    await sweepAfter(server, 60 * day);
+    expect((await exportEvidence(last)).status).toBe(200);
+    await sweepAfter(server, 60 * day);
+    for (const digest of listEvidenceDigests(await server.log(first)))
+      expect(await server.ports.objects.get(digest)).toBeUndefined();
+  });
+
   test('deletes a shared payload if its incidents expire together', async () => {
     const { server, ids, hasPayload } = await setupEscalations();
     for (const id of ids) await sendCommand(server, id, 'close');
