@@ -209,11 +209,14 @@ describe('a log search', () => {
   });
 
   test('masks secrets, and does not confirm a guess at one', async () => {
-    const report = addLines(readHiddenWorker(), group, Array(700).fill(`connecting with password=${password}`));
+    const report = addLines(readHiddenWorker(), group, [
+      'worker started',
+      ...Array(1300).fill(`connecting with password=${password}`),
+    ]);
     const calls = [
       searchGroup(group),
-      searchGroup(group, { filter: 'Zq81|REDACTED|redacted' }),
-      searchGroup(group, { filter: 'Zq82' }),
+      searchGroup(group, { filter: 'Zq81|REDACTED|redacted|worker started' }),
+      searchGroup(group, { filter: 'Zq82|worker started' }),
     ];
     const [all, right, wrong] = (await investigate(report, calls)).listResults();
     expect(all).toContain('connecting with password=secret:');
