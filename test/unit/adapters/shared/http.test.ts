@@ -11,7 +11,8 @@ test('the clients of Slack and the identity provider stop reading a response tha
   const tooLarge = 'exceeds 1000000 bytes';
 
   vi.stubEnv('MENDGATE_SLACK_API_URL', url);
-  await expect(postReply('xoxb-test', { channel: 'C100', user: 'UADA' }, { text: 'Done.' })).rejects.toThrow(tooLarge);
+  const recipient = { channel: 'C100', user: 'UADA', thread: undefined };
+  await expect(postReply('xoxb-test', recipient, { text: 'Done.' })).rejects.toThrow(tooLarge);
 
   const client = createOidcClient({ issuer: url, clientId: 'mendgate', scope: 'openid', groupsClaim: 'groups' });
   await expect(client.buildAuthorizationUrl('secret', url)).rejects.toThrow(tooLarge);
