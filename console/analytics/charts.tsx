@@ -9,7 +9,7 @@ import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatRate, formatSeconds, type KeyMetric } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
-import { formatCost, formatUsd } from '../view-models/format.ts';
+import { formatCost, formatUsd, pluralize } from '../view-models/format.ts';
 
 interface ChartProps {
   report: MetricsReport;
@@ -136,7 +136,7 @@ export function CalibrationChart({ report: { calibration } }: ChartProps): React
     title,
     valueFormatter: formatRate,
     data: calibration.map((bucket) => ({
-      x: `${formatRate(bucket.from)}+\nn=${bucket.attempts}`,
+      x: `${formatRate(bucket.from)}+\n${pluralize(bucket.attempts, 'plan')}`,
       y: bucket[key],
     })),
   });
@@ -145,10 +145,13 @@ export function CalibrationChart({ report: { calibration } }: ChartProps): React
     { ...toSeries('Ended the symptom', 'successRate'), color: outcomes[0].color },
   ];
   return (
-    <Section title="Calibration" description="Plans by stated confidence. Equal bars mean that it was accurate.">
+    <Section
+      title="Confidence and results"
+      description="Plans by stated confidence. Equal bars mean that it was accurate."
+    >
       <BarChart
         {...chartDefaults}
-        ariaLabel="Calibration"
+        ariaLabel="Confidence and results"
         series={calibration.length > 0 ? series : []}
         yDomain={[0, 1]}
         yTickFormatter={formatRate}

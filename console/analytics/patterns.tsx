@@ -2,15 +2,9 @@ import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { Pattern, PatternReport, StrategyResult } from '../../src/contracts/api/analytics.ts';
+import type { Comparison, PatternReport, StrategyResult } from '../../src/contracts/api/analytics.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import {
-  formatFix,
-  formatPValue,
-  formatRate,
-  formatRecord,
-  formatSeconds,
-} from '../../src/contracts/learning/format.ts';
+import { describeChance, formatFix, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -57,7 +51,7 @@ export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: str
   );
 }
 
-/** Shows significant patterns and strategy comparisons, with their tests. */
+/** Shows where and when causes cluster, and compares the fixes of each cause. */
 export function Patterns({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
   const query = useReport('get-patterns', { query: { dataset, days } });
   return (
@@ -65,22 +59,22 @@ export function Patterns({ dataset, days }: { dataset: Dataset; days: string }):
       {(report) => (
         <SpaceBetween size="l">
           <DataTable
-            title="Significant patterns"
-            description={describeMethod(report)}
-            empty="No significant patterns"
-            items={report.patterns}
-            columns={{ Cause: ({ cause }) => cause, Pattern: ({ message }) => message, Test: renderTest }}
+            title="Patterns"
+            description={describeScope(report)}
+            empty="Nothing stands out from chance"
+            items={report.patterns.filter(({ kind }) => kind !== 'strategy')}
+            columns={{ Cause: ({ cause }) => getCauseTitle(report, cause), Pattern: ({ message }) => message }}
           />
           <DataTable
-            title="Strategy comparisons"
-            description="Fixes are not assigned at random: a fix that is tried second gets the harder cases."
-            empty="No cause has results for two strategies"
+            title="Fixes compared"
+            description="A fix that is tried second gets the harder cases, so it can look worse than it is."
+            empty="No cause has results for two fixes"
             items={report.comparisons}
             columns={{
-              Cause: ({ cause }) => cause,
-              Strategy: ({ first }) => renderResult(first),
+              Cause: ({ cause }) => getCauseTitle(report, cause),
+              Fix: ({ first }) => renderResult(first),
               'Compared with': ({ second }) => renderResult(second),
-              'Difference in recovery rate': renderTest,
+              Difference: renderChance,
             }}
           />
         </SpaceBetween>
@@ -89,13 +83,15 @@ export function Patterns({ dataset, days }: { dataset: Dataset; days: string }):
   );
 }
 
-const describeMethod = ({ isTruncated, episodes, tests, significanceLevel }: PatternReport): string =>
-  `From ${isTruncated ? 'the latest ' : ''}${pluralize(episodes, 'attempt')}, corrected for ${pluralize(tests, 'test')}. ` +
-  `Random history shows a pattern at most ${formatRate(significanceLevel)} of the time.`;
+const describeScope = ({ isTruncated, episodes }: PatternReport): string =>
+  `Where and when a cause occurs too often to be chance, from ${isTruncated ? 'the latest ' : ''}${pluralize(episodes, 'attempt')}.`;
 
-const renderTest = ({ isSignificant, adjustedPValue }: Pattern): ReactNode => (
+const getCauseTitle = ({ library }: PatternReport, cause: string): string =>
+  library.find((item) => item.cause === cause)?.causeTitle ?? cause;
+
+const renderChance = ({ isSignificant }: Comparison): ReactNode => (
   <StatusIndicator type={isSignificant ? 'info' : 'stopped'} wrapText={false}>
-    {isSignificant ? 'Significant' : 'Could be chance'}, {formatPValue(adjustedPValue)}
+    {describeChance(isSignificant)}
   </StatusIndicator>
 );
 

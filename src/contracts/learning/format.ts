@@ -25,8 +25,9 @@ export function formatFix(name: string): string {
   return name.replace(/^runbook:(.+)@(\d+)$/, 'Runbook $1, version $2');
 }
 
-/** Formats a p-value, such as `p = 0.031`. */
-export const formatPValue = (p: number): string => (p < 0.001 ? 'p < 0.001' : `p = ${p.toFixed(3)}`);
+/** Says in words what a statistical test found about a difference. */
+export const describeChance = (isSignificant: boolean): string =>
+  isSignificant ? 'Unlikely to be chance' : 'Could be chance';
 
 /** Formats a record, such as `11 of 12 (92%)`. */
 export const formatRecord = ({ successes, attempts }: Pick<StrategyResult, 'successes' | 'attempts'>): string =>
@@ -42,10 +43,10 @@ const formatPoints = (change: number | null): string =>
 
 function describeTrend(p: number | null): string {
   if (p === null) return 'Needs outcomes on two days';
-  return `Per week; ${p <= trendSignificanceLevel ? 'significant' : 'could be chance'} (${formatPValue(p)})`;
+  return `Per week. ${describeChance(p <= trendSignificanceLevel)}`;
 }
 
-/** A headline number of the CLI and the console. */
+/** A headline number of the analytics. */
 export type KeyMetric = [label: string, value: string, note: string];
 
 /** Lists whether fixes work, how fast, and whether they last. */

@@ -32,6 +32,8 @@ test('an owner explores the history, rolls back a strategy, grants autonomy and 
   await click('tab', 'Details');
   await page.getByText('Recovery rate trend').waitFor();
   await expectScreen('details', 'Nightly workload');
+  await page.getByRole('table', { name: 'Fixes compared' }).getByText('Unlikely to be chance').waitFor();
+  expect(await page.getByRole('main').textContent()).not.toMatch(/p [=<] \d|corrected for|significant/i);
 
   await click('tab', 'Fixes');
   await expectScreen('fixes', /^Version/);
