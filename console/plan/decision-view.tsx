@@ -46,7 +46,7 @@ export function DecisionView({ context, title, isWide, diffLabel = 'Proposed cha
 }
 
 /** Only a warning or a teammate's remark gets a colored box. */
-function EntryView({ entry: { label, lines, level, remark, isBackground } }: { entry: Entry }): ReactNode {
+function EntryView({ entry: { label, lines, hint, level, remark, isBackground } }: { entry: Entry }): ReactNode {
   // A warning or a fact can quote a value, whose backticks the approver must see.
   const Text = level === 'info' || isBackground ? Message : InlineText;
   const body = [...lines.entries()].map(([position, text]) => (
@@ -58,6 +58,7 @@ function EntryView({ entry: { label, lines, level, remark, isBackground } }: { e
     return (
       <div className="mg-decision-alert">
         <Alert type={level} header={label}>
+          {hint && <p>{hint}</p>}
           {body}
         </Alert>
       </div>

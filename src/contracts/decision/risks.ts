@@ -7,6 +7,7 @@ import { hasRollback, isIrreversible, isRestartPlan, type PlanStep } from '../re
 import { type Entry, type PlanContext, toEntries } from './section.ts';
 
 const warning = { level: 'warning' } as const;
+const unjudged = { ...warning, hint: 'Mendgate cannot tell whether this is safe, so a person has to judge it.' };
 const info = { level: 'info' } as const;
 const background = { isBackground: true } as const;
 
@@ -37,7 +38,7 @@ function describeSafety({ plan, kind }: PlanContext): Entry[] {
   const incomplete = plan.inputs && 'The plan is checked once it has its values.';
   return [
     ...toEntries(safetyLevelLabels.danger, dangers.map(mark), { level: 'error' }),
-    ...toEntries(safetyLevelLabels.not_checked, [...notChecked.map(mark), incomplete], plan.inputs ? info : warning),
+    ...toEntries(safetyLevelLabels.not_checked, [...notChecked.map(mark), incomplete], plan.inputs ? info : unjudged),
     ...toEntries(safetyLevelLabels.routine, level === 'routine' && routine),
     ...toEntries('Limits of the check', notes, info),
   ];

@@ -16,6 +16,8 @@ export type Readers = 'users' | 'mailbox' | 'channel';
 export interface Entry {
   label: string;
   lines: string[];
+  /** What the label of a warning means, for a layout that has room for it. */
+  hint?: string;
   /** Set on a notice, and absent on a plain fact. */
   level?: 'error' | 'warning' | 'info';
   /** Set on what a teammate said. */

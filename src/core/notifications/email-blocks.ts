@@ -77,7 +77,9 @@ function renderEntry(untrusted: Entry): EmailBlock {
     return { text, html: `<div style="margin:4px 0"><b>${label}:</b> ${value}</div>` };
   }
   const style = `margin:8px 0;padding:8px 12px;border-left:4px solid ${color.line};background:${color.fill}`;
-  const body = lines.map((line) => `<div style="margin-top:4px">${line}</div>`).join('');
+  const body = [...(entry.hint ? [escapeHtml(entry.hint)] : []), ...lines]
+    .map((line) => `<div style="margin-top:4px">${line}</div>`)
+    .join('');
   return { text, html: `<div style="${style}"><b>${label}</b>${body}</div>` };
 }
 
