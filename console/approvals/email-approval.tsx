@@ -7,7 +7,7 @@ import type { ReactNode } from 'react';
 import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
-import { capitalize } from '../../src/contracts/common/text.ts';
+import { capitalize, toSentence } from '../../src/contracts/common/text.ts';
 import { getPlanLabel, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { canApprove } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
@@ -43,7 +43,10 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
             variant="h1"
             description={
               <>
-                Opened <Time at={incident.openedAt} /> · code <span className="mg-code">{approvalRequest.code}</span>
+                Opened <Time at={incident.openedAt} /> · code <span className="mg-code">{approvalRequest.code}</span> ·{' '}
+                <RouterLink href={`/incidents/${approvalRequest.incident}`} variant="primary" fontSize="inherit">
+                  View the incident
+                </RouterLink>
               </>
             }
           >
@@ -86,11 +89,7 @@ function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
           `By ${ended.by.map(({ name }) => toDisplayLine(name, 80)).join(', ')}. `}
         {ended?.at != null && <Time at={ended.at} />}{' '}
         {ended?.reason != null && <InlineText text={ended.reason} maxLength={2000} />}
-        <Box>
-          Plan: <Status label={getPlanLabel(remediation)} />{' '}
-          {/* The reason of an unfinished plan can still describe the request. */}
-          {remediation.outcome !== 'pending' && <InlineText text={remediation.reason} maxLength={2000} />}
-        </Box>
+        {remediation.outcome !== status && <PlanOutcome remediation={remediation} />}
       </Alert>
     );
   return (
@@ -100,6 +99,17 @@ function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
     </Box>
   );
 }
+
+/** Shows what became of a plan after its request had ended. */
+const PlanOutcome = ({ remediation }: Pick<OpenLinkResponse, 'remediation'>): ReactNode => (
+  <>
+    <Box>
+      Plan: <Status label={getPlanLabel(remediation)} />
+    </Box>
+    {/* The reason of an unfinished plan can still describe the request. */}
+    {remediation.outcome !== 'pending' && <InlineText text={toSentence(remediation.reason)} maxLength={2000} />}
+  </>
+);
 
 function Decision({ details, link, site, me }: EmailApprovalProps): ReactNode {
   const { approvalRequest, sentTo, usedAt, signInEmail } = details;
@@ -113,8 +123,7 @@ function Decision({ details, link, site, me }: EmailApprovalProps): ReactNode {
   if (me.id !== sentTo.id)
     return (
       <Alert type="info" header={`This link was sent to ${toDisplayLine(sentTo.name, 80)}`}>
-        You are signed in as {toDisplayLine(me.id, 80)}.{' '}
-        <RouterLink href={`/incidents/${approvalRequest.incident}`}>View the incident</RouterLink>
+        You are signed in as {toDisplayLine(me.id, 80)}.
       </Alert>
     );
   if (!canApprove(me)) return <Alert type="info">Only approvers and owners can approve or reject plans.</Alert>;
