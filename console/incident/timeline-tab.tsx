@@ -20,6 +20,7 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
   const log = useIncidentLog(incident.id, usePollIntervalMs());
   const [isFull, setFull] = useState(false);
   const [showsPostmortem, setShowsPostmortem] = useState(false);
+  const nextSteps = listNextSteps(details).map((step) => ({ ...step, statusIconAriaLabel: step.status }));
   return (
     <div className="mg-stack">
       <Section
@@ -27,7 +28,7 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
         description={
           <>
             Incident <span className="mg-code">{incident.id}</span>
-            {incident.project && ` of project ${incident.project}`}.
+            {incident.project && ` of project ${incident.project}`}, oldest event first.
             {isFull && <Message text=" To check the hashes of its audit log, run `mendgate audit verify`." />}
           </>
         }
@@ -38,14 +39,21 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
         }
       >
         <QueryContent query={log} label="The timeline" lines={10}>
-          {(entries) => {
-            const steps = [
-              ...buildTimeline(entries, details, isFull).map((entry) => toStep(entry, isFull)),
-              ...listNextSteps(details).map((step) => ({ ...step, statusIconAriaLabel: step.status })),
-            ];
-            return <Steps ariaLabel="Timeline" steps={steps} />;
-          }}
+          {(entries) => (
+            <Steps
+              ariaLabel="Timeline"
+              steps={buildTimeline(entries, details, isFull).map((entry) => toStep(entry, isFull))}
+            />
+          )}
         </QueryContent>
+        {nextSteps.length > 0 && (
+          <>
+            <Box variant="h3" fontSize="heading-s" padding={{ top: 'm', bottom: 'xs' }}>
+              Now and next
+            </Box>
+            <Steps ariaLabel="Now and next" steps={nextSteps} />
+          </>
+        )}
       </Section>
       <ExpandableSection
         variant="container"

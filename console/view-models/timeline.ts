@@ -138,9 +138,7 @@ function getTitle({ event, actor, detail }: AuditEntry): string {
 function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
   switch (event) {
     case 'decision_made':
-      return detail.verdict === 'approved' ? 'success' : detail.verdict === 'rejected' ? 'error' : 'pending';
-    case 'approval_requested':
-      return 'pending';
+      return detail.verdict === 'approved' ? 'success' : detail.verdict === 'rejected' ? 'error' : 'info';
     case 'dry_run_completed':
       return detail.ok === true ? 'success' : 'error';
     case 'verification_completed':
