@@ -15,10 +15,12 @@ interface ApprovalPanelProps {
   approvalRequest: ApprovalDetails;
   /** Leaves out the severity, blocker and earlier attempts, which the incident's summary shows. */
   isInIncident?: boolean;
+  /** Follows the buttons. */
+  children?: ReactNode;
 }
 
 /** Shows a pending approval request with its plan, open question, expiry and decision buttons. */
-export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelProps): ReactNode {
+export function ApprovalPanel({ approvalRequest, isInIncident, children }: ApprovalPanelProps): ReactNode {
   const me = useCurrentUser();
   const { plan, blocker } = approvalRequest;
   const omitted = isInIncident && { severity: undefined, blocker: undefined, earlierAttempts: undefined };
@@ -61,6 +63,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
             <DecisionButtons approvalRequest={approvalRequest} hideApprove={hasApproved || isAuthor} canEdit />
           </>
         )}
+        {children}
         {!isInIncident && (
           <RouterLink href={`/incidents/${approvalRequest.incident}`}>Questions and other fixes</RouterLink>
         )}

@@ -41,13 +41,23 @@ export function LogStoreNote({ stored }: { stored: LogStore | undefined }): Reac
   );
 }
 
-const renderLine = (line: EvidenceLine & { stored?: LogStore | undefined }, isCited: boolean): ReactNode => (
+interface LineOptions {
+  /** Shows the IDs, which a text cites. */
+  isCited?: boolean;
+  /** Leaves out the diffs of changes, which the page shows elsewhere. */
+  hidesDiffs?: boolean;
+}
+
+const renderLine = (
+  line: EvidenceLine & { stored?: LogStore | undefined },
+  { isCited, hidesDiffs }: LineOptions,
+): ReactNode => (
   <Fragment key={line.id}>
     <code>
       <InlineText text={isCited ? `${line.id} · ${line.from}` : line.from} />
     </code>
     <InlineText text={formatCitedLine(line)} maxLength={2000} />
-    {line.change && <ChangeDiff lines={listDiffLines(line.change)} />}
+    {line.change && !hidesDiffs && <ChangeDiff lines={listDiffLines(line.change)} />}
     <QuotationLink line={line} />
     <LogStoreNote stored={line.stored} />
   </Fragment>
@@ -72,21 +82,18 @@ export const Exhibits = ({ exhibits }: { exhibits: readonly Exhibit[] }): ReactN
     </figure>
   ));
 
-/** Lists evidence with its sources. Repeats are collapsed under the first line. IDs are shown only if a text cites them. */
+/** Lists evidence with its sources. Repeats are collapsed under the first line. */
 export const EvidenceLines = ({
   evidence,
-  isCited = false,
-}: {
-  evidence: readonly EvidenceLine[];
-  isCited?: boolean;
-}): ReactNode => (
+  ...options
+}: LineOptions & { evidence: readonly EvidenceLine[] }): ReactNode => (
   <ul className="mg-evidence">
     {groupEvidence(evidence).map(({ line, repeats }) => (
       <li key={line.id}>
-        {renderLine(line, isCited)}
+        {renderLine(line, options)}
         {repeats.length > 0 && (
           <LazyDetails title={pluralize(repeats.length, 'similar line')}>
-            {() => <div className="mg-evidence mg-quote">{repeats.map((repeat) => renderLine(repeat, isCited))}</div>}
+            {() => <div className="mg-evidence mg-quote">{repeats.map((repeat) => renderLine(repeat, options))}</div>}
           </LazyDetails>
         )}
       </li>

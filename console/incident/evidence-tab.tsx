@@ -4,19 +4,25 @@ import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { formatWithResource } from '../../src/contracts/diagnosis/observation.ts';
 import { describeScanUsage } from '../../src/contracts/incidents/scan-usage.ts';
+import { ChangesSection } from '../changes/change-list.tsx';
 import { LogStoreNote } from '../components/evidence-lines.tsx';
 import { Section } from '../components/section.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { formatTarget } from '../view-models/format.ts';
+import { AlertQuerySection } from './alert-query-section.tsx';
 import { AlertsSection } from './alerts-section.tsx';
 import { EvidenceViewer } from './evidence-viewer.tsx';
+import { FindingsSection } from './findings-section.tsx';
+import { RelatedKnowledge } from './related-knowledge.tsx';
 
-/** Shows what was collected, what could not be, and the alerts. */
+/** Shows the findings and the changes, what was collected and what could not be, the alerts and related documents. */
 export function EvidenceTab({ details }: { details: IncidentDetails }): ReactNode {
   const { incident, evidence, scanUsage } = details;
   const { diagnosis } = incident;
   return (
     <div className="mg-stack">
+      <FindingsSection details={details} />
+      {details.changes && <ChangesSection report={details.changes} incident={incident} />}
       {diagnosis?.observations && (
         <Section title="What was seen" description="Errors, signals, events and changes, the most important first.">
           <ul className="mg-evidence">
@@ -62,6 +68,8 @@ export function EvidenceTab({ details }: { details: IncidentDetails }): ReactNod
         </Section>
       )}
       <AlertsSection details={details} />
+      <AlertQuerySection details={details} />
+      <RelatedKnowledge details={details} />
       {scanUsage && <Box color="text-body-secondary">Read cost: {describeScanUsage(scanUsage)}</Box>}
     </div>
   );

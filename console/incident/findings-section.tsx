@@ -7,7 +7,6 @@ import { describeMergedRules } from '../../src/contracts/diagnosis/diagnosis.ts'
 import { describeGap } from '../../src/contracts/diagnosis/gaps.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { LlmLabel } from '../components/labels.tsx';
-import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { formatTarget } from '../view-models/format.ts';
@@ -18,11 +17,9 @@ export function FindingsSection({ details }: { details: IncidentDetails }): Reac
   const { incident, findings: records } = details;
   const findings = incident.diagnosis?.findings ?? [];
   if (findings.length === 0) return null;
+  const areChangesListed = details.changes?.items.some(({ isInFinding }) => isInFinding) ?? false;
   return (
-    <Section
-      title="Findings"
-      actions={<RouterLink href={`/incidents/${incident.id}/evidence`}>Search the evidence</RouterLink>}
-    >
+    <Section title="Findings">
       <ColumnLayout borders="horizontal">
         {findings.map((finding) => {
           const facts = records.find(({ rank }) => rank === finding.rank)?.analysis.facts;
@@ -34,7 +31,7 @@ export function FindingsSection({ details }: { details: IncidentDetails }): Reac
                 </Box>
                 {formatTarget(finding.object)}
               </div>
-              <EvidenceLines evidence={finding.evidence} />
+              <EvidenceLines evidence={finding.evidence} hidesDiffs={areChangesListed} />
               {finding.gaps?.map(describeGap).map((text) => (
                 <Box key={text} color="text-body-secondary">
                   Missing: <InlineText text={text} />

@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { controlLabels } from '../../src/contracts/incidents/control.ts';
 import { getPlanLabel, isSettled, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
-import type { Citation } from '../../src/contracts/knowledge/citation.ts';
+import type { Solution } from '../../src/contracts/knowledge/graph.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { api } from '../api/client.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
@@ -21,14 +21,18 @@ import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraft } from '../runbooks/incident-draft.tsx';
-import { type Fix, listFixes } from '../view-models/fixes.ts';
+import { listPendingApprovals } from '../view-models/approvals.ts';
+import { type Fix, findPage, listFixes } from '../view-models/fixes.ts';
 import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
-/** Lists every way to fix an incident. `page` is the team's document about the problem. */
-export function FixesSection({ details, page }: { details: IncidentDetails; page: Citation | undefined }): ReactNode {
+/** Lists the ways to fix an incident, except for the plans that wait for a decision in its header. */
+export function FixesSection({ details }: { details: IncidentDetails }): ReactNode {
   const { incident } = details;
-  const fixes = listFixes(details, useNowInstant());
+  const now = useNowInstant();
+  const pending = new Set(listPendingApprovals(details, now).map(({ proposal }) => proposal));
+  const fixes = listFixes(details, now).filter(({ proposal }) => !proposal || !pending.has(proposal.id));
+  const page = findPage(details);
   const canPlan = canApprove(useCurrentUser());
   const client = useQueryClient();
   const [selected, setSelected] = useState<Fix>();
@@ -41,9 +45,9 @@ export function FixesSection({ details, page }: { details: IncidentDetails; page
   };
   const offer = selected?.offer;
   return (
-    <Section title="Fixes">
+    <Section title={pending.size > 0 ? 'Other fixes' : 'Fixes'}>
       <ul className="mg-fixes" aria-label="Fixes">
-        {fixes.length === 0 && !page && <li>Mendgate has not found a fix.</li>}
+        {fixes.length === 0 && !page && <li>Mendgate has not found {pending.size > 0 ? 'another' : 'a'} fix.</li>}
         {fixes.map((fix) => (
           <li key={fix.proposal?.id ?? fix.title}>
             <FixItem fix={fix} details={details} />
@@ -83,7 +87,6 @@ export function FixesSection({ details, page }: { details: IncidentDetails; page
 
 function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): ReactNode {
   const { title, note, proposal, advisedFor, record } = fix;
-  const last = record?.recent[0];
   return (
     <div>
       <strong>
@@ -91,9 +94,7 @@ function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): Reac
       </strong>{' '}
       {(advisedFor || proposal?.plan.origin === 'llm') && <LlmLabel />}
       <Box color="text-body-secondary">
-        {note && <Message text={note} maxLength={2000} />}{' '}
-        {record && `Earlier incidents recovered after it ${record.successes} of ${pluralize(record.uses, 'time')}. `}
-        {last && <RouterLink href={`/incidents/${encodeURIComponent(last.incident)}`}>See the last time</RouterLink>}
+        {note && <Message text={note} maxLength={2000} />} {record && <TrackRecord record={record} />}
       </Box>
       {proposal && <PlanItem proposal={proposal} details={details} />}
       {advisedFor && <LazyDetails title="All steps">{() => <ManualSteps finding={advisedFor} />}</LazyDetails>}
@@ -101,15 +102,34 @@ function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): Reac
   );
 }
 
+const TrackRecord = ({ record: { successes, uses, recent } }: { record: Solution }): ReactNode => (
+  <span>
+    Earlier incidents recovered after it {successes} of {pluralize(uses, 'time')}.{' '}
+    {recent[0] && (
+      <RouterLink href={`/incidents/${encodeURIComponent(recent[0].incident)}`}>See the last time</RouterLink>
+    )}
+  </span>
+);
+
+/** Shows what the view of a decision leaves out about a pending plan. `proposal` is the ID of the plan's proposal. */
+export function PendingPlanDetails({ details, proposal }: { details: IncidentDetails; proposal: string }): ReactNode {
+  const fix = listFixes(details, useNowInstant()).find((item) => item.proposal?.id === proposal);
+  if (fix?.proposal === undefined) return null;
+  const { record, proposal: shown } = fix;
+  return (
+    <div>
+      {record && <TrackRecord record={record} />}
+      <LazyDetails title="Plan details">{() => <PlanDetails {...shown} />}</LazyDetails>
+    </div>
+  );
+}
+
 function PlanItem({ proposal, details }: { proposal: Proposal; details: IncidentDetails }): ReactNode {
   const remediation = details.remediations.find((item) => item.proposal === proposal.id);
-  const isPending = details.approvalRequests.some(
-    (item) => item.proposal === proposal.id && ['pending', 'info_needed'].includes(item.status),
-  );
   const label = remediation ? getPlanLabel(remediation) : planLabels.superseded;
   return (
     <>
-      <Status label={isPending ? planLabels.pending : label} />
+      <Status label={label} />
       <LazyDetails title="Plan details">
         {() => (
           <div className="mg-stack">

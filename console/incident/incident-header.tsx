@@ -19,6 +19,7 @@ import { listPendingApprovals } from '../view-models/approvals.ts';
 import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Controls } from './controls.tsx';
+import { PendingPlanDetails } from './fixes-section.tsx';
 import { IncidentActions } from './incident-actions.tsx';
 
 /** More entries would push the next step off a phone's first screen. */
@@ -36,7 +37,9 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const evidence = overview.evidence.map((exhibit) =>
     exhibit.type === 'change' && approvals.length > 0 ? { ...exhibit, lines: [] } : exhibit,
   );
-  const warnings = details.reasoning?.notes.filter(({ level }) => level === 'warning') ?? [];
+  // A warning about the search for documents is shown with its results.
+  const warnings =
+    details.reasoning?.notes.filter(({ stage, level }) => stage !== 'knowledge' && level === 'warning') ?? [];
   return (
     <Container>
       <div className="mg-incident" data-state={overview.state}>
@@ -60,7 +63,9 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           <WaitingPlanCard key={request.id} details={details} request={request} />
         ))}
         {approvals.map((approvalRequest) => (
-          <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident />
+          <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident>
+            <PendingPlanDetails details={details} proposal={approvalRequest.proposal} />
+          </ApprovalPanel>
         ))}
         <MoreLines label="Also" lines={overview.also} />
         <MoreLines label="Seen" lines={overview.seen} />

@@ -5,39 +5,25 @@ import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
-import { ChangesSection } from '../changes/change-list.tsx';
 import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
-import { PassageList } from '../knowledge/citations.tsx';
 import { Questions } from '../llm/questions.tsx';
-import { CitedTextView, LlmSetupHint, LlmTriageSection } from '../llm/reasoning.tsx';
+import { CitedTextView, LlmSetupHint } from '../llm/reasoning.tsx';
 import { RunningInvestigation } from '../llm/steps.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
-import { AlertQuerySection } from './alert-query-section.tsx';
-import { FindingsSection } from './findings-section.tsx';
 import { FixesSection } from './fixes-section.tsx';
 import { IncidentChart } from './incident-chart.tsx';
 import { MeasurementsSection } from './measurements-section.tsx';
 
-/** Shows what the investigation found. If a user has to take over, what helps them most comes first. */
+/** Shows what helps a user to act and is not in the incident's header. The records behind it are under Evidence. */
 export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
-  const { incident, overview, summary, reasoning } = details;
+  const { incident, overview, summary } = details;
   const log = useIncidentLog(incident.id, usePollIntervalMs());
-  const passages = [reasoning?.page, ...(reasoning?.citations ?? [])];
-  const page = overview.page && passages.find((passage) => passage?.document.id === overview.page?.id);
-  const isEscalated = incident.status === 'escalated';
-  const { items = [], commits = [], gaps = [] } = details.changes ?? {};
-  // For an escalated incident, the gaps are listed with everything else that was not checked.
-  const hasOnlyGaps = items.length + commits.length === 0 && gaps.length > 0;
-  const changes = details.changes && <ChangesSection report={details.changes} incident={incident} />;
   return (
     <div className="mg-stack">
       <Questions key={incident.id} details={details} />
-      <MeasurementsSection details={details} />
-      <FixesSection details={details} page={page} />
-      {log.data && <IncidentChart details={details} log={log.data} />}
       {summary && (
         <Section title="Summary" info={<LlmLabel />}>
           <CitedTextView {...summary} />
@@ -45,15 +31,10 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
       )}
       {incident.status === 'open' && <RunningInvestigation incident={incident.id} />}
       {incident.diagnosis === undefined && <TriageSection incident={incident} />}
-      {(incident.diagnosis === undefined || overview.state === 'unexplained') && reasoning?.triage && (
-        <LlmTriageSection triage={reasoning.triage} />
-      )}
-      {isEscalated && !hasOnlyGaps && changes}
+      <MeasurementsSection details={details} />
+      {log.data && <IncidentChart details={details} log={log.data} />}
+      <FixesSection details={details} />
       <Checks details={details} />
-      <FindingsSection details={details} />
-      <AlertQuerySection details={details} />
-      {!isEscalated && changes}
-      <RelatedKnowledge details={details} shown={page?.chunk} />
       {overview.state === 'unexplained' && incident.notExamined === undefined && <LlmSetupHint />}
     </div>
   );
@@ -106,19 +87,6 @@ function TriageSection({ incident: { triage, correction } }: { incident: Inciden
           { label: 'Recommended checks', value: <TextList items={triage.recommendedActions} /> },
         ]}
       />
-    </Section>
-  );
-}
-
-/** `shown` is the chunk of the matching page, which is listed with the fixes. */
-function RelatedKnowledge({ details, shown }: { details: IncidentDetails; shown: string | undefined }): ReactNode {
-  const { similarFixes = [], citations = [] } = details.reasoning ?? {};
-  const byChunk = new Map([...citations, ...similarFixes].map((passage) => [passage.chunk, passage]));
-  const passages = [...byChunk.values()].filter(({ chunk }) => chunk !== shown);
-  if (passages.length === 0) return null;
-  return (
-    <Section title="Related documents and past incidents">
-      <PassageList passages={passages} />
     </Section>
   );
 }

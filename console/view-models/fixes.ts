@@ -5,6 +5,7 @@ import { revertActionIds } from '../../src/contracts/changes/revert.ts';
 import type { Finding, SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
 import { getStatusName } from '../../src/contracts/incidents/lifecycle.ts';
+import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
 import { getShownRisk } from '../../src/contracts/remediation/description.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
@@ -48,6 +49,10 @@ export function listFixes(details: IncidentDetails, now: string): Fix[] {
   }
   return fixes;
 }
+
+/** Returns the passage of the team's document about an incident's problem, if there is one. */
+export const findPage = ({ overview: { page }, reasoning }: IncidentDetails): Citation | undefined =>
+  page && [reasoning?.page, ...(reasoning?.citations ?? [])].find((passage) => passage?.document.id === page.id);
 
 /** A plan that never ran is left out once a newer one has its title. */
 const listPlans = ({ proposals, remediations, operations }: IncidentDetails): Fix[] =>

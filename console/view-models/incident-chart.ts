@@ -136,7 +136,7 @@ const markAlerts = (counts: Samples): Mark[] =>
  * Builds the picture of an incident: its symptom over time, with changes and attempts marked. Without a metric, the
  * symptom is the number of firing alerts.
  *
- * @returns Undefined if nothing was measured, and the alerts alone would show no more than when the incident began.
+ * @returns Undefined if nothing was measured, and the alerts neither came and went nor changed after an attempt.
  */
 export function buildIncidentChart(
   details: IncidentDetails,
@@ -161,7 +161,9 @@ export function buildIncidentChart(
     .filter(({ time }) => time >= from)
     .sort((a, b) => a.time - b.time);
   if (metric) return { chart: metric, marks };
-  if (marks.length === 0 && counts.length < 3) return undefined;
+  const attempt = marks.find(({ type }) => type === 'attempt');
+  const showsEffect = attempt !== undefined && counts.some(([time]) => time >= attempt.time);
+  if (!showsEffect && counts.length < 3) return undefined;
 
   const steps = counts.flatMap(
     ([time, count], index): Samples => [

@@ -25,7 +25,7 @@ describe('error handling', () => {
     );
     await page.goto(`${server.address}/incidents/${approvalRequest.incident.slice(0, 12)}`);
     await page.waitForURL(`**/incidents/${approvalRequest.incident}/overview`);
-    await page.getByRole('heading', { name: 'Findings' }).waitFor();
+    await page.getByRole('heading', { name: 'Other fixes' }).waitFor();
     await page.getByRole('tab', { name: 'Timeline' }).click();
     await page.getByText('The timeline could not be loaded').waitFor();
     await page.getByText('the disk is full. Make room.').waitFor();

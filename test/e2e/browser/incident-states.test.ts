@@ -110,7 +110,6 @@ test('the first screen answers the four questions from the alert to the recovery
 
   const request = await server.until('a plan', () => findPendingApproval(server));
   await expectAnswers(id, 'pending');
-  await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
   await page.getByText('Limit at diagnosis 64 MiB').first().waitFor();
   expect(await page.getByRole('heading', { name: 'Triage' }).count()).toBe(0);
   await page.getByText('Plan details', { exact: true }).first().click();
@@ -142,6 +141,7 @@ test('the first screen answers the four questions from the alert to the recovery
     .getByRole('region', { name: /logs of pod\/shop\/cart-/ })
     .first()
     .waitFor();
+  await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
   await inspect('evidence');
   await page.getByRole('searchbox', { name: 'Search the evidence' }).fill('memory: 64mi');
   const deployment = page.getByRole('region', { name: 'Deployment shop/cart', exact: true });
@@ -243,6 +243,9 @@ test('an incident leads to its changes and to a silence, and the list filters it
     .waitFor();
   const fixes = await page.getByRole('list', { name: 'Fixes' }).locator('strong').allTextContents();
   expect(fixes).toEqual([...new Set(fixes)]);
+  expect(fixes.join()).not.toContain('PAYMENT_MODE');
+  expect(await page.locator('.mg-diff-added, .mg-diff-removed').filter({ hasText: 'captrue' }).count()).toBe(1);
+  await page.getByText('Mendgate cannot tell whether this is safe').waitFor();
   await inspect('config');
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Silence alert' }).click();
@@ -260,6 +263,7 @@ test('an incident leads to its changes and to a silence, and the list filters it
   expect(await getLeft('cell', 'A wrong payment mode')).toBe(await getLeft('columnheader', 'After'));
   await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
 
+  await page.getByRole('tab', { name: 'Evidence' }).click();
   await page.getByRole('link', { name: 'Recent changes' }).click();
   await page.getByRole('heading', { name: 'Changes', level: 1 }).waitFor();
   await page.getByText('+ captrue').waitFor();

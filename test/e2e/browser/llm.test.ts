@@ -76,7 +76,11 @@ test('a question ends in a plan that its asker cannot approve, and whose claims 
   await page.getByText('owner asked for it and cannot approve it').first().waitFor();
   expect(await page.getByRole('button', { name: 'Approve', exact: true }).count()).toBe(0);
   await page.getByText('Plan details', { exact: true }).first().click();
-  await page.getByRole('list', { name: 'Fixes' }).getByRole('button', { name: 'Show in context' }).first().click();
+  await page
+    .getByRole('region', { name: 'Pending approval' })
+    .getByRole('button', { name: 'Show in context' })
+    .first()
+    .click();
   expect(await page.getByRole('dialog').locator('mark').textContent()).toContain('64Mi');
 }, 300_000);
 

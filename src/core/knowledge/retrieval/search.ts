@@ -78,7 +78,9 @@ export async function searchIndex(
     warnings.push(`${consequence}: ${error.message}. ${error.hint}`);
     return undefined;
   };
-  const warnKeywordsOnly = warn('Searched by keywords only');
+  const warnKeywordsOnly = warn(
+    'Documents may be missing, because the search by meaning failed and used keywords only',
+  );
 
   const retrieve = async ({ embedding, scale }: Partial<Meaning> = {}) => {
     const weights = embedding === undefined ? { keyword: 1, vector: 0 } : settings.weights;

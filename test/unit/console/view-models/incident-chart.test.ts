@@ -32,11 +32,10 @@ test('marks each release once, and marks neither an attempt as a change nor a fi
     operation(9500, 'rollback'),
     { ...operation(9700, 'forward'), step: 1 },
   ];
-  expect(build({ changes: { items }, operations })?.marks.map(({ time, title }) => `${time} ${title}`)).toEqual([
-    '8900 Change to Deployment cart and 1 more',
-    '9300 Attempt 1: Fix',
-    '9500 Rolled back',
-  ]);
+  const alerts = [{ ...alert(), resolvedAt: at(9800) }];
+  expect(build({ alerts, changes: { items }, operations })?.marks.map(({ time, title }) => `${time} ${title}`)).toEqual(
+    ['8900 Change to Deployment cart and 1 more', '9300 Attempt 1: Fix', '9500 Rolled back'],
+  );
 });
 
 test('without a metric, shows the time in which an alert had resolved before it fired again', () => {
@@ -60,7 +59,12 @@ test("neither extends an alert's metric beyond its last sample, nor marks an att
 });
 
 test.each([
-  ['a plan that changed nothing', { operations: [operation(9300, 'forward', 'refused')] }],
+  ['one alert that fires after a change', { changes: { items: [change(8900, 'cart')] } }],
+  ['one alert that still fires after an attempt', { operations: [operation(9300, 'forward')] }],
+  [
+    'a plan that changed nothing',
+    { alerts: [{ ...alert(), resolvedAt: at(9800) }], operations: [operation(9300, 'forward', 'refused')] },
+  ],
   ['an alert that never resolves', { alerts: [alert('manual')], operations: [operation(9300, 'forward')] }],
 ])('shows nothing for %s', (_, records) => {
   expect(build(records)).toBeUndefined();
