@@ -88,13 +88,14 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
     const attempt = attempts.find(({ id }) => isResult && id === subject);
     if (attempt) return { raw, ...describeAttempt(attempt, attempts.indexOf(attempt) + 1) };
     if (!isFull && !isMilestone(raw)) return [];
+    const isRepeated = !isFull && event === 'incident_closed' && detail.reason === attempts.at(-1)?.observation.message;
     const texts = [
       // The log has only the IDs of causes and plans.
       raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
       event === 'plan_created' && proposals.find(({ id }) => id === subject)?.plan.title,
       detail.title,
       detail.message,
-      detail.reason,
+      !isRepeated && detail.reason,
     ]
       .map((value) => [value || []].flat(2).join(' · '))
       .filter(Boolean);

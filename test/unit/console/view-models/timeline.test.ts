@@ -26,6 +26,8 @@ test('the timeline has the steps to come, and then the result of the attempt', a
   expect(titles.length).toBeLessThan(12);
   expect(titles).toContain('Approved by ada');
   expect(titles).toContain(`Attempt 1, recovered: ${details.proposals[0]?.plan.title}`);
+  const texts = buildTimeline(log, details, false).flatMap((entry) => entry.details);
+  expect(texts).toEqual([...new Set(texts)]);
 
   const actor = { kind: 'user', id: `ada${String.fromCharCode(0x202e)}` } as const;
   const forged = log.slice(0, 1).map((entry) => ({ ...entry, actor }));
