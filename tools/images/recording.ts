@@ -1,16 +1,8 @@
-// Usage: npm run images
-// Runs the demo, and writes the recording and the screenshot in docs/images/. It needs Chromium and ffmpeg.
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
-import type { IncidentOverview } from '../src/contracts/incidents/overview.ts';
-import { launchBrowser } from '../test/support/browser/launch.ts';
-import { startServerProcess } from '../test/support/process/server-process.ts';
-
-const images = join(import.meta.dirname, '../docs/images');
-const viewport = { width: 1280, height: 800 };
+import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
 
 /**
  * Collects screenshots, each with the time for which it is shown. The recording therefore leaves out the waiting, and
@@ -59,13 +51,13 @@ function createRecorder(page: Page, folder: string) {
   return { show, pointAt, click, saveGif };
 }
 
-/** Follows the demo's incident from the list to its recovery. */
-async function recordIncident(page: Page, folder: string): Promise<void> {
+/** Follows the demo's incident from the list to its recovery, and saves a GIF at `path`. `folder` is for its frames. */
+export async function recordIncident(page: Page, folder: string, path: string): Promise<void> {
   const { show, pointAt, click, saveGif } = createRecorder(page, folder);
   const waitForState = (state: IncidentOverview['state']) =>
     page.locator(`.mg-incident[data-state="${state}"]`).waitFor();
 
-  await page.getByRole('row', { name: 'waiting' }).waitFor();
+  await page.getByRole('row', { name: /waiting.*Raise the memory limit/ }).waitFor();
   await show(2);
   await click(page.getByRole('link', { name: /^cart: / }));
 
@@ -82,34 +74,11 @@ async function recordIncident(page: Page, folder: string): Promise<void> {
   await click(confirm);
 
   await waitForState('verifying');
+  await page.evaluate('scrollTo(0, 0)');
   await show(3.5);
   await waitForState('recovered');
-  await show(6);
-  saveGif(join(images, 'demo.gif'));
+  await show(4);
+  await page.getByRole('tablist').evaluate((element) => element.scrollIntoView());
+  await show(4);
+  saveGif(path);
 }
-
-/** Starts another outage, so that the list has an incident that needs approval beside the recovered one. */
-async function captureIncidentList(page: Page): Promise<void> {
-  await page.getByRole('button', { name: 'Simulate outage' }).click();
-  await page.getByRole('menuitem', { name: 'ImagePullBackOff' }).click();
-  await page.getByText('Outage started').waitFor();
-  await page.goto(new URL('/incidents', page.url()).href);
-  await page.getByRole('row', { name: 'waiting' }).waitFor();
-  await page.screenshot({ path: join(images, 'incidents.png'), clip: { x: 0, y: 0, ...viewport, height: 480 } });
-}
-
-// This fails at once if ffmpeg is missing.
-execFileSync('ffmpeg', ['-version']);
-await using cleanup = new AsyncDisposableStack();
-const folder = mkdtempSync(join(tmpdir(), 'mendgate-images-'));
-cleanup.defer(() => rmSync(folder, { recursive: true }));
-const browser = cleanup.use(await launchBrowser());
-const server = await startServerProcess(join(folder, 'data'), ['--demo']);
-cleanup.defer(async () => void (await server.kill('SIGTERM')));
-
-const page = await browser.newPage({ viewport, colorScheme: 'light', reducedMotion: 'reduce', timezoneId: 'UTC' });
-page.setDefaultTimeout(15 * 60_000);
-const { body } = await server.send('POST', '/api/v1/users/owner/sign-in-link', '');
-await page.goto((body as { link: string }).link);
-await recordIncident(page, folder);
-await captureIncidentList(page);

@@ -60,6 +60,7 @@ describe('approval by email link on a phone', () => {
     ])
       await page.getByText(text).first().waitFor();
     await page.getByText('Demo cluster.').waitFor();
+    await page.getByRole('link', { name: 'View the incident' }).waitFor();
     expect(await page.getByRole('button', { name: 'Approve' }).count()).toBe(0);
     expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
 
