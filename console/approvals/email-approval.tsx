@@ -2,6 +2,7 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Container from '@cloudscape-design/components/container';
 import Header from '@cloudscape-design/components/header';
+import Link from '@cloudscape-design/components/link';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
@@ -44,9 +45,15 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
             description={
               <>
                 Opened <Time at={incident.openedAt} /> · code <span className="mg-code">{approvalRequest.code}</span> ·{' '}
-                <RouterLink href={`/incidents/${approvalRequest.incident}`} variant="primary" fontSize="inherit">
+                <Link
+                  external
+                  href={`/incidents/${approvalRequest.incident}`}
+                  variant="primary"
+                  fontSize="inherit"
+                  externalIconAriaLabel="Opens in a new tab"
+                >
                   View the incident
-                </RouterLink>
+                </Link>
               </>
             }
           >

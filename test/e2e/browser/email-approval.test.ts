@@ -83,7 +83,7 @@ describe('approval by email link on a phone', () => {
     expect(await listDecisions(server)).toEqual([expect.objectContaining({ by: 'ada', verdict: 'approved' })]);
   });
 
-  test('returns to the plan from single sign-on', async () => {
+  test('returns to the plan from single sign-on, and states its rejection once', async () => {
     const { issuer, clientId, state } = await startOidcProvider();
     state.account = { sub: 's-ada', email: 'ada@example.com', email_verified: true };
     const { address } = await sendApprovalEmail(['--oidc-issuer', issuer, '--oidc-client-id', clientId]);
@@ -92,6 +92,10 @@ describe('approval by email link on a phone', () => {
     await page.getByRole('button', { name: 'Sign in with SSO' }).tap();
     await page.getByText('Signed in as ada.').waitFor();
     expect(page.url()).toBe(address);
+    await page.getByRole('button', { name: 'Reject' }).tap();
+    await page.getByRole('dialog').getByRole('button', { name: 'Reject' }).tap();
+    await page.getByText('By ada.').waitFor();
+    await page.getByText('Plan:').waitFor({ state: 'detached' });
   });
 
   test('shows another user who the recipient is and offers no decision', async () => {

@@ -289,7 +289,7 @@ test('a question about a submitted plan goes to its submitter', { timeout: 600_0
   await page.getByRole('button', { name: 'Answer', exact: true }).click();
   await submitDialog(page, 'Answer', { 'Your answer': 'Bob is.' });
   await page.getByText('owner: Bob is.').waitFor();
-  await page.getByText('Why <b>now</b>?').waitFor();
+  await page.getByRole('tabpanel').getByText('Why <b>now</b>?').waitFor();
   await inspect('questions');
 });
 
