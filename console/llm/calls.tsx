@@ -19,7 +19,7 @@ const icons = { pending: 'pending', succeeded: 'success', failed: 'error' } as c
 /** Shows how much of a budget's cost limit and token limit is used. */
 export function BudgetBars({ used, limit }: { used: LlmTotals; limit: LlmCallList['budget']['perDay'] }): ReactNode {
   const tokens = countBudgetTokens(used);
-  const toPercent = (value: number, max: number) => (max === 0 ? 100 : (100 * value) / max);
+  const toPercent = (value: number, max: number) => (max === 0 ? 100 : Math.round((100 * value) / max));
   return (
     <ColumnLayout columns={2}>
       <ProgressBar

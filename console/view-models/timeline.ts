@@ -28,7 +28,6 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   tool_called: 'MCP tool called by the LLM',
   reasoning_applied: 'Knowledge and LLM results recorded',
   remediations_started: 'Remediation started',
-  plan_reviewed: 'Plan reviewed by the LLM',
   proposals_submitted: 'Plans submitted',
   approval_reminded: 'Approvers reminded',
   approval_expired: 'Approval request expired',

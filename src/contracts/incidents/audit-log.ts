@@ -22,7 +22,6 @@ export const EventName = z.enum([
   'remediation_opened',
   'remediations_started',
   'plan_created',
-  'plan_reviewed',
   'dry_run_completed',
   'policy_evaluated',
   'proposals_submitted',
