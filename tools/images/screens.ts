@@ -60,7 +60,6 @@ async function captureTeamSetup(demo: Demo): Promise<void> {
   await page.getByLabel('Email addresses').fill('ada@example.com\nbob@example.com');
   await page.getByRole('button', { name: /^Role/ }).click();
   await page.getByRole('option', { name: 'approver' }).click();
-  await camera.captureDialog('add-users');
   await click(page, 'Add users');
   await page.getByRole('cell', { name: 'bob@example.com' }).first().waitFor();
   await page.reload();
@@ -69,9 +68,6 @@ async function captureTeamSetup(demo: Demo): Promise<void> {
 
   await open(demo, '/settings/integrations');
   await camera.capture('integrations', findTitle(page), findSection(page, 'Channels'));
-  await click(page, 'Add channel');
-  await page.getByLabel('Name', { exact: true }).fill('ops');
-  await camera.captureDialog('add-channel');
 }
 
 async function captureWaitingIncident(demo: Demo): Promise<void> {
