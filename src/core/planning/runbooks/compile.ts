@@ -172,6 +172,10 @@ async function compileAction(id: string, step: RunbookStep, context: Context): P
 
 async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnly: boolean): Promise<Part> {
   const { connection, text, isReadOnly } = await bindCommand(step, context, mustBeReadOnly);
+  if (!isReadOnly && !step.checkpoint && isWrittenAsRead(step, connection, context))
+    throw createRunbookError(
+      `this command only reads as it is written, but not with its values: ${normalizeLine(text, 200)}. If that is intended, give the step a checkpoint`,
+    );
   const undo = step.rollback && (await bindCommand({ connection: step.connection, ...step.rollback }, context, false));
   const effectWithoutRollback = isReadOnly ? 'read_only' : 'irreversible';
   const effect = undo ? 'reversible' : effectWithoutRollback;
@@ -205,6 +209,10 @@ async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnl
     rollback: undo && `On ${undo.connection.name}: ${undo.text}`,
   };
 }
+
+/** An owner who activates a runbook is not asked to confirm such a command, so no value may turn it into a change. */
+const isWrittenAsRead = (command: RunbookCommand, { type }: ConnectionInfo, { guard }: Context): boolean =>
+  command.run !== undefined && renderCommand(command, type, () => firstSample, guard).guard.verdict === 'allow';
 
 /** Finds a command's connection and checks the command with the values that are already known. */
 async function bindCommand(command: RunbookCommand, context: Context, mustBeReadOnly: boolean) {

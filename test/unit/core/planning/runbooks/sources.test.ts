@@ -45,3 +45,11 @@ test.each<[string, Parameters<typeof listConfirmations>]>([
 ])('a command needs no confirmation for a value that %s', async (_, args) => {
   expect(await listConfirmations(...args)).toEqual([]);
 });
+
+test('a value can turn a read into a change only in a step with a checkpoint', async () => {
+  const step = { run: `sysctl \${{ params.folder }}` };
+  const inputs = { folder: 'vm.drop_caches=3' };
+  await expect(listConfirmations({ inputs }, step)).rejects.toThrow('only reads as it is written');
+  await expect(listConfirmations({ inputs }, { ...step, checkpoint: true })).resolves.toEqual([]);
+  await expect(listConfirmations({ inputs: { folder: 'vm.swappiness' } }, step)).resolves.toEqual([]);
+});
