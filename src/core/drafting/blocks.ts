@@ -3,6 +3,7 @@
 import { Lexer, type Token, type Tokens } from 'marked';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import { joinSections } from '../knowledge/page.ts';
+import { hasTooManySubstitutions } from '../policy/command-guard/substitutions.ts';
 import { splitStatements } from './syntax.ts';
 
 /** A code block or inline code, with the passages of its section. */
@@ -17,7 +18,7 @@ export interface CodeBlock {
 const maxDocumentLength = 65_536;
 /** Some patterns take time quadratic in the length of a block. */
 const maxBlockLength = 8000;
-/** The shell parser reads the text again at each level of nesting. */
+/** Lower than the guard's limit, because each command of a page is parsed several times. */
 const maxSubstitutions = 30;
 /** The parser reads nested quotes and lists recursively. */
 const deepNesting = /^[ \t]{0,80}(?:(?:>|[-+*][ \t]|\d{1,9}[.)][ \t])[ \t]{0,8}){20}/m;
@@ -44,7 +45,7 @@ export function listCodeBlocks(chunks: readonly Chunk[]): { blocks: CodeBlock[];
 const readTokens = (markdown: string): Token[] => flatten(new Lexer().blockTokens(markdown));
 
 const isReadable = ({ raw }: Token): boolean =>
-  raw.length <= maxBlockLength && (raw.match(/[$<>]\(/g)?.length ?? 0) <= maxSubstitutions;
+  raw.length <= maxBlockLength && !hasTooManySubstitutions(raw, maxSubstitutions);
 
 function flatten(tokens: readonly Token[]): Token[] {
   return tokens.flatMap((token) => {

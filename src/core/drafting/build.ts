@@ -6,7 +6,7 @@ import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/de
 import { fillTemplate, type Variables } from '../planning/runbooks/template.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
-import { type CheckedPage, type Omission, selectChecks, sessionObstacle } from './checks.ts';
+import { type CheckedPage, type Omission, selectChecks } from './checks.ts';
 import { listCommands, type PageCommand } from './commands.ts';
 import { type Instruction, type LlmProposal, normalizeCommand } from './llm.ts';
 import { referTo } from './placeholders.ts';
@@ -153,8 +153,7 @@ function buildInstructionStep(
 ): DraftedStep {
   const { text, command, chunk } = instruction;
   const name = normalizeLine(toLiteral(text).split(/\.(?:\s|$)/)[0] ?? '', 100) || getSectionName(chunk);
-  const isInSession = commands.some((item) => item.isInSession && isPartOf(item, instruction));
-  const obstacle = isInSession ? sessionObstacle : undefined;
+  const obstacle = commands.find((item) => item.obstacle !== undefined && isPartOf(item, instruction))?.obstacle;
   return buildStep({ name, text, command, obstacle, sources: [getSourceId(chunk)] }, guard);
 }
 

@@ -28,9 +28,6 @@ export interface CheckedPage {
   omissions: Omission[];
 }
 
-/** Why a command with `isInSession` is not a step. */
-export const sessionObstacle = 'It may need the shell or tunnel that an earlier command opens.';
-
 /** With their passages, the steps and the omissions of a draft must fit in one stored item. */
 const maxChecks = 19;
 /**
@@ -66,14 +63,14 @@ function selectForPlace(
   const outputs = new Map<string, string>();
   const missing = new Set<string>();
 
-  function findReason({ code, isInSession }: PageCommand, prepared: PreparedCommand): string | undefined {
+  function findReason({ code, obstacle }: PageCommand, prepared: PreparedCommand): string | undefined {
     if (prepared.obstacle !== undefined) return prepared.obstacle;
     if (prepared.guard.verdict !== 'allow') return prepared.guard.reason;
-    if (isInSession) return sessionObstacle;
+    if (obstacle !== undefined) return obstacle;
     if (listFreeVariables(code).some(({ name }) => missing.has(name)))
       return 'It needs the output of a left-out command.';
     const unfilled = listUnfilled(prepared, incident);
-    if (unfilled.length > 0) return `The alert has no value for ${unfilled.join(' and ')}.`;
+    if (unfilled.length > 0) return `The alert has no usable value for ${unfilled.join(' and ')}.`;
     if (place !== undefined && getPlace(prepared) !== place) return 'It needs another connection than the steps.';
     return checks.length < maxChecks ? undefined : 'The draft has too many steps.';
   }

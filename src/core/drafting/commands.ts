@@ -5,6 +5,7 @@ import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { secretName } from '../policy/command-guard/rules/credentials.ts';
 import { type CodeBlock, listCodeBlocks } from './blocks.ts';
+import { addNamespace, findSelectedNamespace } from './kubectl.ts';
 import { opensSession, readsState, usesCluster } from './programs.ts';
 import { type PreparedCommand, prepareCommand } from './runnable.ts';
 import { applyEdits, getText, isSql, listFreeVariables, parseCode, splitStatements, unquote } from './syntax.ts';
@@ -13,14 +14,19 @@ import { applyEdits, getText, isSql, listFreeVariables, parseCode, splitStatemen
 export interface PageCommand {
   /** The command as it is on the page. */
   written: string;
-  /** The command with the values that the page has assigned to its variables. */
+  /** The command with the values that the page has assigned to its variables, and in the namespace that it has selected. */
   code: string;
   chunk: Chunk;
   /** The variable in which the page stores its output. */
   variable?: string | undefined;
-  /** Whether the page may run it in a shell or through a tunnel that an earlier command opened. */
-  isInSession: boolean;
+  /** Why it cannot be a step, if its place on the page is the reason. */
+  obstacle?: string | undefined;
 }
+
+const obstacles = {
+  session: 'It may need the shell or tunnel that an earlier command opens.',
+  environment: 'Steps do not share variables, so the environment of the connection must set it.',
+};
 
 /** Bounds the work for a page. Each is parsed and checked several times. */
 const maxStatements = 250;
@@ -41,27 +47,38 @@ export function listCommands(
   const commands: PageCommand[] = [];
   const values = new Map<string, string>();
   let hasSession = false;
+  let namespace: string | undefined;
   let remaining = maxStatements;
   for (const block of blocks) {
     let isInOutput = false;
     for (const written of isSql(block.code) ? [block.code] : splitStatements(block.code)) {
       if (remaining-- === 0) return { commands, isComplete: false };
-      const { code, variable, value } = readStatement(written, values);
+      const { code: statement, variable, value } = readStatement(written, values);
       if (variable !== undefined) values.delete(variable);
       if (variable !== undefined && value !== undefined) values.set(variable, value);
-      if (code === undefined) continue;
+      if (variable !== undefined && isForPrograms(written, variable, chunks))
+        commands.push({ written, code: written, chunk: findPassage(block, written), obstacle: obstacles.environment });
+      if (statement === undefined) continue;
+      namespace = findSelectedNamespace(statement) ?? namespace;
+      const code = namespace === undefined ? statement : addNamespace(statement, namespace);
       const prepared = prepareCommand(code, guard);
       isInOutput = !isCommand(prepared, block.marking, isInOutput);
       if (isInOutput) continue;
       const { calls, command, guard: result } = prepared;
       const isInSession = hasSession && command.run !== undefined && !calls.some(usesCluster);
+      const obstacle = isInSession ? obstacles.session : undefined;
       hasSession ||= result.verdict !== 'allow' && calls.some(opensSession);
       if (isWorthListing(prepared, block.marking))
-        commands.push({ written, code, chunk: findPassage(block, written), variable, isInSession });
+        commands.push({ written, code, chunk: findPassage(block, written), variable, obstacle });
     }
   }
   return { commands, isComplete };
 }
+
+/** A variable that a page exports and never reads is meant for a program, as `AWS_PROFILE` is. */
+const isForPrograms = (statement: string, variable: string, page: readonly Chunk[]): boolean =>
+  statement.startsWith('export ') &&
+  !page.some(({ text }) => text.includes(`$${variable}`) || text.includes(`\${${variable}`));
 
 /** A builtin such as `exit` does nothing in a step, and inline code such as `kubectl exec` only names a subcommand. */
 function isWorthListing({ command, calls, guard, obstacle }: PreparedCommand, marking: CodeBlock['marking']): boolean {

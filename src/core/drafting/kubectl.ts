@@ -1,7 +1,8 @@
 // Reads which objects a call of kubectl names. Pages are often written for an example, and for a current namespace.
 
-import type { SyntaxNode } from 'unbash';
+import type { Command, Word } from 'unbash';
 import { kinds } from '../../contracts/kubernetes/core.ts';
+import type { RunbookParameter } from '../../contracts/runbooks/definition.ts';
 import { type Arguments, createArgumentParser } from '../policy/command-guard/patterns.ts';
 import { kubectl } from '../policy/command-guard/rules/containers.ts';
 import { fromLabel, referTo, shortNames, type Template } from './placeholders.ts';
@@ -37,7 +38,8 @@ const knownKinds = new Map(
 /** Whether a program is kubectl, or takes the same arguments. */
 export const isKubectl = (program: string): boolean => ['kubectl', 'k', 'oc'].includes(program);
 
-const hasOption = ({ options }: Arguments, ...names: string[]) => options.some(({ name }) => names.includes(name));
+const findOption = ({ options }: Arguments, ...names: string[]) => options.findLast(({ name }) => names.includes(name));
+const hasOption = (call: Arguments, ...names: string[]): boolean => findOption(call, ...names) !== undefined;
 
 function toKind(type: string): string {
   const name = type.toLowerCase();
@@ -77,14 +79,73 @@ export function lacksSubject(args: readonly string[]): boolean {
 /** Whether a name only says what belongs there, as `my-app`, `pod-name` and `NAMESPACE` do. */
 const isGenericName = (name: string): boolean => exampleValue.test(name) || /^([A-Z_-]+|namespace)$|name$/.test(name);
 
-/** Pods and nodes get generated names, so a page cannot know them. */
-const isExampleName = (kind: string | undefined, name: string): boolean =>
-  !/[$`]/.test(name) && (kind === 'pod' || kind === 'node' || isGenericName(name) || /\d{3}|-\d+$/.test(name));
+/** The kinds whose objects usually get generated names, which a page cannot know. */
+const generatedKinds = ['pod', 'node', 'replicaset', 'job', 'persistentvolume', 'persistentvolumeclaim'];
+const hasNumber = (name: string): boolean => /\d{3}|-\d+$/.test(name);
 
-/** Whether a call names an object that is only the page's example. */
+/** Whether the alert's object can take the place of the one that a page names. */
+function isExampleName(kind: string | undefined, name: string): boolean {
+  if (/[$`]/.test(name)) return false;
+  return (
+    kind === 'pod' || kind === 'node' || isGenericName(name) || (generatedKinds.includes(kind ?? '') && hasNumber(name))
+  );
+}
+
+/** Whether a call names an object that may be only the page's example. */
 export function namesExample(args: readonly string[], isPlaceholder: (name: string) => boolean): boolean {
   const { kind, names } = readSubject(parseArguments(args));
-  return names.some(({ name }) => !isPlaceholder(name) && isExampleName(kind, name));
+  return names.some(({ name }) => !isPlaceholder(name) && (isExampleName(kind, name) || hasNumber(name)));
+}
+
+/** A call of kubectl in a command. `program` and `words` have the positions of its name and its arguments. */
+interface Call extends Subject {
+  arguments: Arguments;
+  program: Word;
+  words: Command['args'];
+}
+
+const readArguments = (code: string, { args }: Command): string[] => args.map((word) => unquote(getText(code, word)));
+
+const listCalls = (code: string): Call[] =>
+  listNodes(parseCode(code)).flatMap((node) => {
+    if (node.type !== 'Command' || node.name === undefined || !isKubectl(node.name.value)) return [];
+    const parsed = parseArguments(readArguments(code, node));
+    return { ...readSubject(parsed), arguments: parsed, program: node.name, words: node.args };
+  });
+
+/** An object of an unknown kind is more often in a namespace than not, and kubectl ignores a needless one. */
+const isNamespaced = (kind: string | undefined): boolean =>
+  knownKinds.get(kind ?? '')?.namespaced ?? kind !== undefined;
+
+/** Returns the namespace that a command makes the current one, as it is written. */
+export function findSelectedNamespace(code: string): string | undefined {
+  const command = parseCode(code).commands[0]?.command;
+  if (command?.type !== 'Command' || command.name === undefined) return undefined;
+  const args = readArguments(code, command);
+  if (command.name.value === 'kubens') return args[0];
+  if (!isKubectl(command.name.value)) return undefined;
+  if (args[0] === 'project') return args[1];
+  return args[1] === 'set-context' ? findOption(parseArguments(args), '-n', '--namespace')?.value : undefined;
+}
+
+/** Gives a namespace to each call of kubectl that relies on the current one. */
+export function addNamespace(code: string, namespace: string): string {
+  const reliesOnCurrent = ({ kind, arguments: given }: Call) =>
+    isNamespaced(kind) &&
+    !hasOption(given, '-n', '--namespace', '-A', '--all-namespaces') &&
+    !given.options.some(({ value }) => value?.includes('kind=Node'));
+  const edits = listCalls(code)
+    .filter(reliesOnCurrent)
+    .map(({ program: { end } }) => ({ pos: end, end, text: ` -n ${namespace}` }));
+  return applyEdits(code, edits);
+}
+
+/** A part of an argument that a parameter replaces. */
+interface Binding {
+  index: number;
+  written: string;
+  name: string;
+  parameter: RunbookParameter;
 }
 
 /**
@@ -92,45 +153,46 @@ export function namesExample(args: readonly string[], isPlaceholder: (name: stri
  * only for commands that read, because it changes which objects they are about.
  */
 export function bindObjects({ text, parameters }: Template): Template {
-  const bound = { ...parameters };
-  const edits = listNodes(parseCode(text)).flatMap((node) => listEdits(text, node, bound));
-  return { text: applyEdits(text, edits), parameters: bound };
+  const bound: Template['parameters'] = { ...parameters, namespace: fromLabel('namespace') };
+  const edits: Edit[] = [];
+  for (const call of listCalls(text))
+    for (const { index, written, name, parameter } of [...bindNames(call), ...bindOptions(call)]) {
+      const word = call.words[index];
+      if (word === undefined) continue;
+      const pos = word.pos + getText(text, word).lastIndexOf(written);
+      bound[name] = parameter;
+      edits.push({ pos, end: pos + written.length, text: referTo(name) });
+    }
+  return { text: addNamespace(applyEdits(text, edits), referTo('namespace')), parameters: bound };
 }
 
-function listEdits(code: string, node: SyntaxNode, parameters: Template['parameters']): Edit[] {
-  if (node.type !== 'Command' || node.name === undefined || !isKubectl(node.name.value)) return [];
-  const call = parseArguments(node.args.map((word) => unquote(getText(code, word))));
-  const { kind, names } = readSubject(call);
-  const edits: Edit[] = [];
-  function replace(index: number, name: string, parameter: string, definition = fromLabel(parameter)): void {
-    const word = node.type === 'Command' ? node.args[index] : undefined;
-    if (word === undefined) return;
-    const pos = word.pos + getText(code, word).lastIndexOf(name);
-    parameters[parameter] = definition;
-    edits.push({ pos, end: pos + name.length, text: referTo(parameter) });
-  }
+function bindNames({ kind, names, arguments: given }: Call): Binding[] {
+  const label = toLabel(kind);
+  const namespace = findOption(given, '-n', '--namespace')?.value ?? '';
+  const isFixed = isNamespaced(kind) && /^[a-z][a-z\d-]{0,40}$/.test(namespace) && !isGenericName(namespace);
+  return names.flatMap(({ name: written, index }) => {
+    const bind = (name: string, parameter: RunbookParameter) => ({
+      index,
+      written,
+      name: name.replaceAll('-', '_'),
+      parameter,
+    });
+    const workload = kind === 'pod' && !isGenericName(written) ? podName.exec(written)?.[1] : undefined;
+    if (workload !== undefined) return bind(`${workload}_pod`, toSimilarPod(workload, written));
+    if (!isExampleName(kind, written) && !['name', 'job', label].map(referTo).includes(written)) return [];
+    if (label === 'service') return bind(label, { type: 'string' });
+    // The alert's object is in the alert's namespace, so it is not the one that the page looks for in another.
+    if (isFixed)
+      return bind(`${namespace}_${label}`.slice(0, 60), fromLabel(label, `alert.namespace == '${namespace}'`));
+    return bind(label, fromLabel(label));
+  });
+}
 
-  for (const { name, index } of names) {
-    const pod = kind === 'pod' && !isGenericName(name) ? podName.exec(name) : null;
-    if (pod?.[1] !== undefined) replace(index, name, `${pod[1].replaceAll('-', '_')}_pod`, toSimilarPod(pod[1], name));
-    else if (isExampleName(kind, name) || [referTo('name'), referTo('job')].includes(name)) {
-      const label = toLabel(kind);
-      replace(index, name, label, label === 'service' ? { type: 'string' } : fromLabel(label));
-    }
-  }
-  for (const { name, value = '', index } of call.options) {
-    const isExample = isExampleName(undefined, value);
-    if (['-n', '--namespace'].includes(name) && isExample) replace(index, value, 'namespace');
-    if (['-c', '--container'].includes(name) && isExample) replace(index, value, 'container');
-  }
-  // An object of an unknown kind is more often in a namespace than not, and kubectl ignores a needless one.
-  const isNamespaced = knownKinds.get(kind ?? '')?.namespaced ?? kind !== undefined;
-  const isAboutNodes = call.options.some(({ value }) => value?.includes('kind=Node'));
-  if (isNamespaced && !isAboutNodes && !hasOption(call, '-n', '--namespace', '-A', '--all-namespaces')) {
-    parameters.namespace = fromLabel('namespace');
-    edits.push({ pos: node.name.end, end: node.name.end, text: ` -n ${referTo('namespace')}` });
-  }
-  return edits;
+function bindOptions({ arguments: given }: Call): Binding[] {
+  return Object.entries({ namespace: '-n', container: '-c' }).flatMap(([name, short]) => {
+    const { value: written = '', index = 0 } = findOption(given, short, `--${name}`) ?? {};
+    return isExampleName(undefined, written) ? { index, written, name, parameter: fromLabel(name) } : [];
+  });
 }
 
 /** Returns the label in which kube-state-metrics names an object of a kind. */
@@ -140,9 +202,8 @@ const toLabel = (kind = ''): string => (kind === 'job' ? 'job_name' : (/^[a-z]\w
  * The alert's pod replaces the page's only if it belongs to the same workload, because a page also inspects other pods.
  * The pod of a StatefulSet keeps its name, so that name is a default.
  */
-const toSimilarPod = (workload: string, pod: string): Template['parameters'][string] => ({
-  type: 'string',
+const toSimilarPod = (workload: string, pod: string): RunbookParameter => ({
+  ...fromLabel('pod', `alert.labels.pod.startsWith('${workload}')`),
   description: `A pod such as ${pod}`,
-  from: `alert.labels.pod.startsWith('${workload}') ? alert.labels.pod : ''`,
   ...(/-\d$/.test(pod) && { default: pod }),
 });

@@ -55,11 +55,18 @@ export const shortNames: ReadonlyMap<string, string> = new Map(
 /** Returns the expression that reads a parameter. */
 export const referTo = (parameter: string): string => `\${{ params.${parameter} }}`;
 
-/** Returns a parameter that the alert's label fills. Without such a label, the approver is asked. */
-export const fromLabel = (label: string): RunbookParameter => ({
-  type: 'string',
-  from: label === 'namespace' ? 'alert.namespace' : `alert.labels.${label}`,
-});
+/** A name, a host with its port, or an absolute path. Whoever sends an alert must not choose a URL or an assignment. */
+const plainValue = '[\\w.@-]+(:\\d+)?|/[\\w./-]*';
+
+/**
+ * Returns a parameter that the alert's label fills. Without such a label, the approver is asked.
+ *
+ * @param condition - A CEL condition, without which the label is not used.
+ */
+export function fromLabel(label: string, condition?: string): RunbookParameter {
+  const value = label === 'namespace' ? 'alert.namespace' : `alert.labels.${label}`;
+  return { type: 'string', from: condition ? `${condition} ? ${value} : ''` : value, pattern: plainValue };
+}
 
 /** Gives `$POD`, `<pod-name>` and `[POD_NAME]` the same name. */
 function nameParameter(placeholder: string): string {

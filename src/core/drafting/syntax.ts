@@ -39,13 +39,18 @@ export const parseCode = (code: string): ReturnType<typeof parse> =>
   );
 
 /** Lists a node and all nodes below it. */
-export function listNodes(node: SyntaxNode, nodes: SyntaxNode[] = []): SyntaxNode[] {
-  nodes.push(node);
-  // The positions in a script with escaped backticks refer to another text.
-  if (node.type === 'Script' && node.source !== undefined) return nodes;
-  forEachChild(node, (child) => {
-    listNodes(child, nodes);
-  });
+export function listNodes(root: SyntaxNode): SyntaxNode[] {
+  const nodes: SyntaxNode[] = [];
+  // A long sum is nested too deeply for recursion.
+  const pending = [root];
+  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+    nodes.push(node);
+    // The positions in a script with escaped backticks refer to another text.
+    if (node.type === 'Script' && node.source !== undefined) continue;
+    const children: SyntaxNode[] = [];
+    forEachChild(node, (child) => void children.push(child));
+    pending.push(...children.reverse());
+  }
   return nodes;
 }
 

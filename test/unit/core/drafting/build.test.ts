@@ -62,6 +62,9 @@ test.each([
     'only mentions commands',
     'Use `kubectl logs` or `curl -L` if you see `host unreachable` or `file not found: /srv`.',
   ],
+  ["needs a pod of another namespace than the alert's", code('kubectl -n kube-system logs <pod>')],
+  ['names a workload that may be an example', code('kubectl get statefulset kafka-01')],
+  ['is nested very deeply', code(`echo $((${'1+'.repeat(3900)}1))`)],
   ['only computes a variable', code('POD=$(kubectl get pods -A -o name)')],
 ])('a page that %s gives no draft', (_name, text) => expect(draft(text)).toBeUndefined());
 
@@ -78,6 +81,10 @@ test.each([
     'NS=shop\nAPP="<value of app label from alert>"\nkubectl get pods -n $NS -l app=$APP',
     'kubectl get pods -n shop -l app=«app»',
   ],
+  ['kubens payments\nkubectl get pods', 'kubectl -n payments get pods'],
+  ['oc project <namespace>\noc get pods', 'oc -n «namespace» get pods'],
+  ['kubectl config set-context --current --namespace=db\nkubectl logs pg-0', 'kubectl -n db logs «pg_pod»'],
+  ['kubectl get pods -n prod-us-east-1', 'kubectl get pods -n prod-us-east-1'],
   ["SELECT * FROM jobs WHERE queue = '<queue>'", 'SELECT * FROM jobs WHERE queue = «queue»'],
 ])('%j is drafted as %j', (command, expected) => expect(listRuns(code(command))).toEqual([expected]));
 
@@ -86,15 +93,28 @@ test('the names in a Go template or an awk program are not placeholders', () => 
   expect(listRuns(code(command))).toEqual([command]);
 });
 
-test('the values of an alert fill the parameters, and are quoted', () => {
+test('a variable that a page exports for its programs is listed as left out', () => {
+  expect(draft(code('export AWS_PROFILE=prod\naws ecs list-clusters'))?.leftOut).toMatchObject([
+    { text: 'export AWS_PROFILE=prod', reason: expect.stringContaining('connection must set it') },
+  ]);
+});
+
+test.each(['dict://127.0.0.1:6379/FLUSHALL#', 'vm.drop_caches=3', 'a; id'])('an alert cannot supply %j', (instance) => {
+  const { parameters = {} } = draft(code('curl -s $INSTANCE/metrics')) ?? {};
+  const resolve = (value: string) => resolveParameters(parameters, {}, { alert: { labels: { instance: value } } });
+  expect(resolve('db-1.internal:9100').params).toEqual({ instance: 'db-1.internal:9100' });
+  expect(() => resolve(instance)).toThrow('must match');
+});
+
+test('the values of an alert fill the parameters', () => {
   const body = draft(code('kubectl logs $POD\nkubectl logs -n monitoring prometheus-0'));
   const { parameters, steps } = requireValidRunbook(
     stringify({ name: 'a', title: 'A', connection: 'a', ...body }),
     guard,
   );
-  const { params } = resolveParameters(parameters, {}, { alert: { namespace: 'shop', labels: { pod: 'a; id' } } });
+  const { params } = resolveParameters(parameters, {}, { alert: { namespace: 'shop', labels: { pod: 'cart-1' } } });
   expect(steps.flatMap(({ run }) => (run ? renderShell(run, createResolver({ params })) : []))).toEqual([
-    "kubectl -n 'shop' logs 'a; id'",
+    "kubectl -n 'shop' logs 'cart-1'",
     "kubectl logs -n monitoring 'prometheus-0'",
   ]);
 });
@@ -105,7 +125,7 @@ test('a value that the alert lacks keeps no other step from running, and neither
       { run: 'kubectl get nodes', successCodes: expect.arrayContaining([1]) },
       { name: 'Continue with the page' },
     ],
-    leftOut: [{ reason: 'The alert has no value for node.' }],
+    leftOut: [{ reason: 'The alert has no usable value for node.' }],
   });
 });
 
