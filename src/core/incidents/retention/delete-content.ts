@@ -80,17 +80,21 @@ export async function releaseObject(
 ): Promise<void> {
   const partitions = new Set(leaving.map(({ tenant, id }) => incidentPartition(tenant, id)));
   const isErasure = leaving.some(({ erasedAt }) => erasedAt !== undefined);
-  const expiresLater = (other: Incident) =>
-    isUnseenEscalation(other) || leaving.every(({ updatedAt }) => updatedAt < other.updatedAt);
+  const expiresLater = async (other: Incident) =>
+    leaving.every(({ updatedAt }) => updatedAt < other.updatedAt) || (await isInUse(store, other));
   for await (const { pk, type } of iterateIndex(store, { list: indexes.objectReferences(sha256), limit: 100 })) {
     if (partitions.has(pk)) continue;
     partitions.add(pk);
     const other = (await loadItem(store, schemas.incident, { ...keys.incident('', ''), pk }))?.value;
     if (other === undefined || other.erasedAt !== undefined) continue;
-    if (type === schemas.alert.type || (expiresLater(other) && !isErasure)) return;
+    if (type === schemas.alert.type || (!isErasure && (await expiresLater(other)))) return;
   }
   await objects.remove(sha256);
 }
+
+/** Whether an incident keeps its evidence beyond the retention period. */
+export const isInUse = async (store: Store, incident: Incident): Promise<boolean> =>
+  isUnseenEscalation(incident) || (await store.get(keys.active(incident.tenant, incident.id))) !== undefined;
 
 const select = <T>(schema: ItemSchema<T>, items: readonly Item[]): T[] =>
   parseList(

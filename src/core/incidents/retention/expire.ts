@@ -11,8 +11,7 @@ import { buildSystemEntry, commit } from '../../platform/store/commit.ts';
 import { indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { iterateIndex, iterateList, loadItem, parseList } from '../../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
-import { isUnseenEscalation } from '../status.ts';
-import { type DeletionPorts, deleteContent, deleteItems, releaseObject } from './delete-content.ts';
+import { type DeletionPorts, deleteContent, deleteItems, isInUse, releaseObject } from './delete-content.ts';
 import { completeErasure, immediately } from './erase.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
 
@@ -146,13 +145,12 @@ async function pruneOrDefer(
   ref: Pick<Incident, 'tenant' | 'id'>,
   before: Instant,
 ): Promise<Write[]> {
-  const found = await loadIncident(ports.store, ref);
-  if (found === undefined) return [];
-  const { incident } = found;
-  const isInUse = found.isActive || isUnseenEscalation(incident);
+  const incident = await loadIncident(ports.store, ref);
+  if (incident === undefined) return [];
+  const isNeeded = await isInUse(ports.store, incident);
   if (incident.erasedAt !== undefined) await completeErasure(ports, incident);
-  else if (!isInUse && incident.updatedAt <= before) await deleteContent(ports, incident, 'evidence');
-  else return buildDeferral(ports.store, ref, isInUse ? addSeconds(before, daySeconds) : incident.updatedAt);
+  else if (!isNeeded && incident.updatedAt <= before) await deleteContent(ports, incident, 'evidence');
+  else return buildDeferral(ports.store, ref, isNeeded ? addSeconds(before, daySeconds) : incident.updatedAt);
   return [];
 }
 
@@ -167,10 +165,8 @@ export async function buildDeferral(
 }
 
 /** Reloads an incident, because the index is eventually consistent. */
-async function loadIncident(store: Store, { tenant, id }: Pick<Incident, 'tenant' | 'id'>) {
-  const incident = (await loadItem(store, schemas.incident, keys.incident(tenant, id)))?.value;
-  return incident && { incident, isActive: (await store.get(keys.active(tenant, id))) !== undefined };
-}
+const loadIncident = async (store: Store, { tenant, id }: Pick<Incident, 'tenant' | 'id'>) =>
+  (await loadItem(store, schemas.incident, keys.incident(tenant, id)))?.value;
 
 /** Deletes a page of ended incidents with their audit logs. Returns the number deleted. */
 async function deleteIncidents(ports: RetentionPorts, tenant: string, before: Instant, now: Instant): Promise<number> {
@@ -179,7 +175,7 @@ async function deleteIncidents(ports: RetentionPorts, tenant: string, before: In
   for await (const { value } of iterateList(store, schemas.incident, { list: indexes.incidents(tenant), limit: 2 })) {
     if (value.openedAt > before || due.length === pageSize) break;
     const found = hasEnded(value.status) && value.updatedAt <= before ? await loadIncident(store, value) : undefined;
-    if (found && !found.isActive && found.incident.updatedAt <= before) due.push(found.incident);
+    if (found && found.updatedAt <= before && !(await isInUse(store, found))) due.push(found);
   }
   if (due.length === 0) return 0;
   // Without this entry, the anchors would show the logs as missing.

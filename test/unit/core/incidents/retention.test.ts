@@ -158,6 +158,18 @@ describe('after the retention period', () => {
       expect(await server.ports.objects.get(digest)).toBeUndefined();
   });
 
+  test('keeps shared evidence for an active incident that has not changed for longer', async () => {
+    const { server, ids } = await setupEscalations();
+    const [active = '', closed = ''] = ids;
+    await sendCommand(server, active, 'acknowledge');
+    const marker = { tenant, incident: active, since: server.now() };
+    server.age(day);
+    await sendCommand(server, closed, 'close');
+    await server.ports.store.write([createItem(schemas.active, keys.active(tenant, active), marker)]);
+    await applyRetention(server.ports, tenant, addSeconds(server.now(), 100 * day));
+    expect((await server.send('GET', `/api/v1/incidents/${active}/snapshot`, { as: 'owner' })).status).toBe(200);
+  });
+
   test('deletes a shared payload if its incidents expire together', async () => {
     const { server, ids, hasPayload } = await setupEscalations();
     for (const id of ids) await sendCommand(server, id, 'close');
