@@ -13,6 +13,7 @@ import { colorize, printStderr, wrap } from './terminal.ts';
 
 /** The lines for a problem without a plan that is not the worst, so that many fit on a screen. */
 const compactHeight = 10;
+const minHeight = 30;
 
 /**
  * Formats the result of `diagnose` or `plan`: each problem with its plans, and then what belongs to none of them.
@@ -23,20 +24,13 @@ export function formatDiagnosis(result: OfflineResult, command: 'diagnose' | 'pl
   const { diagnosis, summary, plans } = result;
   const { observations = [], evidenceGaps, starting = [], missingSignals = [] } = diagnosis;
   const toLines = (text: string) => wrap(sanitizeLine(text), options.width);
-  const header = [
+  const toParts = (parts: string[][]) =>
+    parts.filter((lines) => lines.length > 0).map((lines) => lines.join('\n').trimEnd());
+  const header = toParts([
     toLines(summary.headline ?? '').map((line) => colorize('bold', line)),
     formatHealth(diagnosis, options),
-  ].filter((lines) => lines.length > 0);
-  const footer = listHints(result, command, options).flatMap(toLines);
-  // An empty line follows each part of the header, and precedes the footer.
-  const room = screenHeight - header.flat().length - header.length - footer.length - 1;
-  const problems = summary.problems.map((problem, index) => {
-    const hasPlan = plans.some(({ rank }) => rank === problem.finding.rank);
-    return [formatProblem(problem, result, index === 0 || hasPlan ? room : compactHeight, options)];
-  });
-  const sections = [
-    ...header,
-    ...problems,
+  ]);
+  const footer = toParts([
     starting.flatMap(({ message }) => toLines(`Still starting: ${message}.`)),
     formatUnexplained(evidenceGaps, options),
     formatObservations(options.verbose ? observations.map(formatWithResource) : summary.seen, options),
@@ -45,12 +39,18 @@ export function formatDiagnosis(result: OfflineResult, command: 'diagnose' | 'pl
     missingSignals.flatMap(toLines),
     formatUnrelated(diagnosis),
     diagnosis.investigation ? formatInvestigation(diagnosis.investigation, options) : [],
-    footer.map((line) => colorize('gray', line)),
-  ];
-  return sections
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join('\n').trimEnd())
-    .join('\n\n');
+    listHints(result, command, options)
+      .flatMap(toLines)
+      .map((line) => colorize('gray', line)),
+  ]);
+  // An empty line separates the parts. A long footer does not take the room that the worst problem needs.
+  const used = [...header, ...footer].reduce((count, part) => count + part.split('\n').length + 1, 0);
+  const room = Math.max(screenHeight - used, minHeight);
+  const problems = summary.problems.map((problem, index) => {
+    const hasPlan = plans.some(({ rank }) => rank === problem.finding.rank);
+    return formatProblem(problem, result, index === 0 || hasPlan ? room : compactHeight, options).trimEnd();
+  });
+  return [...header, ...problems, ...footer].join('\n\n');
 }
 
 /** Says what the command has not done, and how to see more. */

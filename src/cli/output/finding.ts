@@ -58,7 +58,7 @@ export const listDetailBlocks = (finding: Finding, next: string, options: Format
   ...toBlocks('Evidence', formatEvidence(finding, options), options),
   ...toBlocks('Missing', (finding.gaps ?? []).map(describeGap), options),
   ...listLogStoreBlocks(finding, options),
-  ...toBlocks('Unlikely', finding.ruledOut ?? [], options),
+  ...toBlocks('Ruled out', finding.ruledOut ?? [], options),
   ...toBlocks('Options', describeOtherFixes(finding, next), options),
   ...listResolutionBlocks(finding, options),
   ...toBlocks('Cause ID', [finding.cause.id], options),

@@ -6,6 +6,7 @@ import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import {
@@ -167,17 +168,7 @@ export function formatWholeIncident(details: IncidentDetails, commandPrefix: str
     ...(details.scanUsage ? section('Read cost', describeScanUsage(details.scanUsage)) : []),
     ...listPageBlocks(details, options),
   ];
-  // Skip findings that have a plan, because the plan output includes the cause.
-  const planned = new Set(
-    details.remediations.flatMap(({ proposal }) =>
-      details.proposals.flatMap(({ id, plan }) =>
-        id === proposal ? `${plan.pattern} ${formatTarget(plan.target)}` : [],
-      ),
-    ),
-  );
-  const findings = (diagnosis?.findings ?? []).filter(
-    ({ cause, object }) => !planned.has(`${cause.id} ${formatTarget(object)}`),
-  );
+  const findings = diagnosis?.findings ?? [];
   // The overview already says why nothing was examined.
   const gaps = incident.notExamined ? [] : (diagnosis?.evidenceGaps ?? []);
   return [
@@ -227,9 +218,12 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
   const plan = findPlan(details, proposal);
   if (plan === undefined) return [];
   const options = getFormatOptions(true);
+  // The plan of an earlier diagnosis has evidence that the findings above it no longer have.
+  const shown = new Set(details.incident.diagnosis?.findings.flatMap(({ evidence }) => evidence.map(formatCitedLine)));
+  const repeated = plan.context.plan.evidence.every((line) => shown.has(formatCitedLine(line))) ? ['Evidence'] : [];
   return [
     joinBlocks([
-      ...listPlanBlocks(plan.context, options),
+      ...listPlanBlocks(plan.context, options).filter(({ name }) => !repeated.includes(name)),
       ...listOperationBlocks(plan.operations, options),
       ...listMeasurementBlocks(details.verifications?.[proposal], options),
     ]),

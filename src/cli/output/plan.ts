@@ -117,7 +117,7 @@ export function listShortPlanBlocks(
   const { values = [], others: warnings = [] } = Object.groupBy(plan.warnings ?? [], (warning) =>
     plan.diff !== '' && isAboutValue(warning) ? 'values' : 'others',
   );
-  const count = `Not checked: ${formatCount(values.length, 'warning')} about changed values (see --verbose).`;
+  const count = `Not checked: Mendgate cannot tell whether ${formatCount(values.length, 'changed value')} ${values.length === 1 ? 'is' : 'are'} safe.`;
   const blocks = listPlanBlocks({ ...context, plan: { ...plan, warnings, diff: shortenDiff(plan) } }, options);
   const end = blocks.findLastIndex(({ name }) => ['Diff', 'Preview', 'Warning'].includes(name)) + 1;
   blocks.splice(end, 0, ...toBlocks('Warning', values.length > 0 ? [count] : [], options));

@@ -1,3 +1,4 @@
+import { isRecord } from '../../contracts/common/json.ts';
 import { formatCount } from '../../contracts/common/text.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
@@ -12,7 +13,10 @@ export function shortenDiff({ diff, steps }: Plan): string {
     const name = objectHeader.exec(part)?.[1];
     const body = part.replace(objectHeader, '').trimEnd().split('\n');
     if (name === undefined) return body;
-    return isOnlyRestarted(name, steps) ? `${name}: a new checksum restarts the pods` : [name, ...omitContext(body)];
+    const own = steps.filter(({ ref }) => name === `${ref.kind.toLowerCase()}/${ref.namespace}/${ref.name}`);
+    if (own.length > 0 && own.every(isRestart)) return `${name}: a new checksum restarts the pods`;
+    if (own.length > 0 && own.every(({ type }) => type === 'kubernetes.delete')) return `${name}: deleted`;
+    return [name, ...omitContext(body)];
   });
   if (lines.length <= maxLines) return lines.join('\n');
   const omitted = formatCount(lines.length - maxLines + 1, 'more line');
@@ -20,16 +24,20 @@ export function shortenDiff({ diff, steps }: Plan): string {
 }
 
 const checksumPath = /^\/spec\/template\/metadata\/annotations\/[^/]*checksum[^/]*$/;
-const isDigest = (value: unknown): boolean => typeof value === 'string' && /^[\da-f]{8,128}$/.test(value);
 
-function isOnlyRestarted(name: string, steps: readonly PlanStep[]): boolean {
-  const changes = steps.flatMap((step) =>
-    step.type === 'kubernetes.patch' && name === `${step.ref.kind.toLowerCase()}/${step.ref.namespace}/${step.ref.name}`
-      ? step.changes
-      : [],
+/** The first checksum of a workload also adds the mapping that holds it. */
+function setsChecksum(path: string, value: unknown): boolean {
+  if (!isRecord(value)) return checksumPath.test(path) && typeof value === 'string' && /^[\da-f]{8,128}$/.test(value);
+  const entries = Object.entries(value);
+  return (
+    entries.length > 0 && entries.every(([key, item]) => setsChecksum(`${path}/${key.replaceAll('/', '~1')}`, item))
   );
-  return changes.length > 0 && changes.every(({ path, after }) => checksumPath.test(path) && isDigest(after));
 }
+
+/** A mapping that replaces another could remove its entries, so it is not taken for a restart. */
+const isRestart = (step: PlanStep): boolean =>
+  step.type === 'kubernetes.patch' &&
+  step.changes.every(({ path, before, after }) => !isRecord(before) && setsChecksum(path, after));
 
 const isChanged = (line = ''): boolean => /^[-+]/.test(line);
 const getIndent = (line: string): number => line.slice(1).search(/\S|$/);
@@ -39,7 +47,8 @@ function omitContext(lines: readonly string[]): string[] {
   const kept: string[] = [];
   let indent = 0;
   for (const [index, line] of [...lines.entries()].reverse()) {
-    const precedesItem = /^[-+] +- /.test(lines[index + 1] ?? '') && /^ +- /.test(line);
+    const next = lines[index + 1] ?? '';
+    const precedesItem = /^[-+] +- /.test(next) && /^ +- /.test(line) && getIndent(line) === getIndent(next);
     if (!isChanged(line) && !precedesItem && getIndent(line) >= indent) continue;
     kept.push(line);
     indent = getIndent(line);

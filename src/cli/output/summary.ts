@@ -43,16 +43,14 @@ export const toTitleBlock = (rank: number, title: string, { width }: FormatOptio
 /**
  * Lays out the sections of a summary, without its title.
  *
- * @param plans - The plans whose diffs are shown below it. A change that one of them reverses has only its caption.
+ * @param plans - The plans whose diffs are shown below it. A change that one of them reverses is left out.
  */
 export function listSummaryBlocks(
   summary: ProblemSummary & Partial<IncidentOverview>,
   options: FormatOptions,
   plans: readonly Plan[] = [],
 ): Block[] {
-  const evidence = summary.evidence.map((exhibit) =>
-    plans.some((plan) => isReversedBy(exhibit, plan)) ? { ...exhibit, lines: [] } : exhibit,
-  );
+  const evidence = summary.evidence.filter((exhibit) => !plans.some((plan) => isReversedBy(exhibit, plan)));
   return listOverviewSections(summary).flatMap(({ label, lines }) => {
     if (label !== 'Evidence') return toBlocks(label, lines, label === 'Commands' ? withoutWrapping(options) : options);
     // Half of a quote or of a diff would mislead, so each exhibit is one block.

@@ -78,5 +78,6 @@ function getRollbackCheck({ title, effect }: PlanStep, { forward, rollback }: St
 
 function combine(checks: readonly Check[], separator: string): Check {
   if (checks.length === 0) return { ok: false, message: 'the plan has no steps' };
-  return checks.find(({ ok }) => !ok) ?? { ok: true, message: checks.map(({ message }) => message).join(separator) };
+  const messages = new Set(checks.map(({ message }) => message));
+  return checks.find(({ ok }) => !ok) ?? { ok: true, message: [...messages].join(separator) };
 }

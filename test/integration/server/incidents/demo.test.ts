@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { expect, test } from 'vitest';
-import { formatIncident } from '../../../../src/cli/output/incident.ts';
+import { formatIncident, formatWholeIncident } from '../../../../src/cli/output/incident.ts';
 import { formatRequest } from '../../../../src/cli/output/plan.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { ChangeList } from '../../../../src/contracts/api/changes.ts';
@@ -140,6 +140,7 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
   });
   expect(await read('incidents?status=recovered')).toMatchObject({ items: [] });
   expect(formatIncident(details, 'mendgate')).not.toMatch(/recovered:|manifests/);
+  expect(formatWholeIncident(details, 'mendgate').match(/^ +Evidence /gm)).toHaveLength(1);
   expect(details.overview.next.text).toContain('ConfigMap checkout-config stays in place');
   expect(server.mailbox.at(-1)?.subject).toContain('Mitigated');
   expect(await read('analytics/metrics')).toMatchObject({ successes: 0, mitigations: 1, successRate: 0 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { formatPlan } from '../../../../src/cli/output/plan.ts';
+import { shortenDiff } from '../../../../src/cli/output/short-diff.ts';
 import { toApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 
@@ -52,4 +53,17 @@ test('one long line of output does not push the decision off the screen', () => 
   const text = formatCheckpoint(`{"items":[${'"entry",'.repeat(5000)}],"depth":7}`);
   expect(text).toMatch(/has the earlier output\)\n.*"depth":7\}/);
   expect(text.length).toBeLessThan(2500);
+});
+
+test('a short diff keeps the flag before a changed argument, but no part of another item', () => {
+  const shorten = (...lines: string[]) =>
+    shortenDiff({ ...plan, diff: ['--- a\tcurrent', '+++ a\tplanned', '@@ -1 +1 @@', ...lines].join('\n') }).split(
+      '\n',
+    );
+  expect(shorten(' args:', '   - -v', '   - --port', '+  - "80"')).toEqual(['a', ' args:', '   - --port', '+  - "80"']);
+  expect(shorten(' egress:', '   - cidr: 0.0.0.0/0', '     except:', '       - 10.0.0.0/8', '+  - port: 53')).toEqual([
+    'a',
+    ' egress:',
+    '+  - port: 53',
+  ]);
 });
