@@ -24,7 +24,8 @@ const maxPages = 1000;
  * Matches managed fields as the API server writes them. They are about a third of a pod list, so they are not even parsed.
  * Any bracket ends an attempt, which keeps the search linear. Those that have another form are removed after parsing.
  */
-const managedFieldsText = /,"managedFields":\[(?:[^"[\]]*"[^"\\[\]]*(?:\\"[^"\\[\]]*){0,20}"){0,5000}[^"[\]]*\]/g;
+const managedFieldsText =
+  /,"managedFields":\[(?=\{"manager":)(?:[^"[\]]*"[^"\\[\]]*(?:\\"[^"\\[\]]*){0,20}"){0,5000}[^"[\]]*\]/g;
 /** Captures the continue token where the API server writes it, which is before the items. */
 const leadingToken =
   /^\{"kind":"\w+","apiVersion":"[\w./-]+","metadata":\{"resourceVersion":"\d+","continue":"([\w-]+)"/;
