@@ -87,11 +87,12 @@ async function connect(host: string | undefined, timeoutSeconds: number): Promis
       limitResponses(client, () => tooLarge.abort());
       return await send(client, { abortSignal });
     } catch (error) {
-      if (!abortSignal.aborted) throw translateError(error as Error);
-      const problem = timeout.aborted
-        ? `no response in ${timeoutSeconds} s`
-        : `the response exceeds ${maxResponseBytes} bytes`;
-      throw translateError(new Error(problem));
+      if (tooLarge.signal.aborted)
+        throw new NoResponseError(
+          `Docker's response exceeds ${maxResponseBytes} bytes`,
+          'Check that DOCKER_HOST names a Docker daemon.',
+        );
+      throw translateError(timeout.aborted ? new Error(`no response in ${timeoutSeconds} s`) : (error as Error));
     }
   };
 }
