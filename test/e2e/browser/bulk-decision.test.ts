@@ -20,7 +20,13 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   await runCli(['--data', server.data, 'config', 'set', 'workflow', 'singleApprover=true']);
 
   // Add a plan whose hash does not match the server's, and one with an open question.
-  const asked = { ...approvalRequest, id: 'asked', status: 'info_needed', question: 'Is it a leak?' };
+  const asked = {
+    ...approvalRequest,
+    id: 'asked',
+    status: 'info_needed',
+    question: 'Is it a leak?',
+    questionsAndAnswers: 1,
+  };
   const changed = {
     ...approvalRequest,
     id: 'changed',

@@ -140,6 +140,7 @@ test('a page is rendered as Markdown, without HTML, images or links other than H
 test('without an LLM, the plan cites a past incident', async () => {
   const { page, address, incident } = await openDemo();
   await page.goto(`${address}/incidents/${incident}`);
+  await page.getByRole('tab', { name: 'Evidence' }).click();
   await page.getByRole('listitem').filter({ hasText: 'cart-out-of-memory.md' }).getByRole('link').first().click();
   await page.locator(selectedPassage).waitFor();
 });
