@@ -89,7 +89,7 @@ async function connect(host: string | undefined, timeoutSeconds: number): Promis
     } catch (error) {
       if (tooLarge.signal.aborted)
         throw new NoResponseError(
-          `Docker's response exceeds ${maxResponseBytes} bytes`,
+          `cannot read from Docker: the response exceeds ${maxResponseBytes} bytes`,
           'Check that DOCKER_HOST names a Docker daemon.',
         );
       throw translateError(timeout.aborted ? new Error(`no response in ${timeoutSeconds} s`) : (error as Error));
