@@ -266,7 +266,7 @@ describe('an alert without a cluster', () => {
 
   test('leads to the matching page and its draft', async () => {
     const server = await start();
-    const text = `# ${alert.title}\n\n## Remediation\n\n1. Flush the queue:\n\n   \`\`\`sh\n   postqueue -f\n   \`\`\`\n`;
+    const text = `# ${alert.title}\n\n## Diagnosis\n\n1. Check the spool:\n\n   \`\`\`sh\n   df -h /var/spool\n   \`\`\`\n`;
     await addDocument(server, { path: 'mail.md', text });
     await server.deliver(alert, generic);
     const draft = await server.until('the draft', async () => (await server.readDetails()).draft);
