@@ -3,7 +3,7 @@ import type { ProgramCall } from './patterns.ts';
 
 /**
  * Classifies a shell command or SQL text without running it. What cannot be shown to be read-only is never allowed.
- * Callers that will run the text must state its language in `shell`. `onCall` is told of each call, possibly twice.
+ * Callers that will run the text must state its language in `shell`. `onCall` receives each call, possibly twice.
  */
 export type CommandGuard = (request: GuardRequest, onCall?: (call: ProgramCall) => void) => GuardResult;
 
