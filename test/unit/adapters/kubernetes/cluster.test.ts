@@ -41,7 +41,7 @@ test('requests each page once if its token precedes the items', async () => {
 
 test.each(['kubelet', '"}]},"a":[\\'])('a brief list drops only the managedFields of manager %s', async (manager) => {
   const managedFields = [{ manager, fieldsV1: { 'k:{"name":"app"}': {} } }];
-  const spec = { futureField: { default: 1 }, text: ',"managedFields":[]' };
+  const spec = { futureField: { default: 1 }, text: ',"managedFields":[]', managedFields: ['size'] };
   const { cluster } = await connectToFakeServer(() => ({
     body: { items: [{ metadata: { name: 'cart', managedFields }, spec }] },
   }));

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -85,6 +86,16 @@ test.for(['two-faults', 'memory-leak', 'slow-partner'])(
     expect(stdout.match(/Revert|Roll /g) ?? []).toHaveLength(name === 'slow-partner' ? 0 : 1);
   },
 );
+
+test('an evidence gap counts toward the height of the screen', async () => {
+  const directory = createTempDir();
+  const archive = repoPath('examples/incidents/two-faults.tar.gz');
+  execFileSync('tar', ['-xzf', archive, '-C', directory, '--strip-components=1']);
+  writeFileSync(join(directory, 'broken.json'), '{');
+  const { stdout } = await mendgate('plan', '--snapshot', directory);
+  expect(stdout).toContain('unreadable files: broken.json');
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
+});
 
 test('uses the terminal width and prints all evidence with --verbose', async () => {
   const before = process.env.COLUMNS;

@@ -109,9 +109,10 @@ test('refuses substitutions that are nested too deeply to check, also in the con
     expect(guard({ command })).toMatchObject({ verdict: 'refuse', rule: 'too-complex' });
 });
 
-test('refuses a script with more than 64 substitutions', () => {
-  const repeat = (count: number) => guard({ command: `echo ${'$(date) '.repeat(count)}` });
-  expect([repeat(64).verdict, repeat(65).rule]).toEqual(['allow', 'too-complex']);
+test.each(['$(date)', '$[1]', '<(date)'])('refuses a script with more than 64 substitutions such as %s', (last) => {
+  const endWith = (count: number) => guard({ command: `echo ${'$(date) '.repeat(count - 1)}${last}` });
+  expect(endWith(64).rule).not.toBe('too-complex');
+  expect(endWith(65)).toMatchObject({ verdict: 'refuse', rule: 'too-complex' });
 });
 
 test('a destructive first line is refused whatever follows it', () => {

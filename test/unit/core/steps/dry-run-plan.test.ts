@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { listPatches } from '../../../../src/contracts/remediation/step.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { dryRunPlan } from '../../../../src/core/steps/dry-run-plan.ts';
 import { setupPendingApproval } from '../../../support/step-fixture.ts';
@@ -64,4 +65,19 @@ test.each([
   const { dryRun } = (await fixture.proposal()).value;
   expect(dryRun).toMatchObject({ ok, rollback: { ok } });
   if (ok) expect(dryRun?.warnings.join()).toContain('a ResourceQuota is full');
+});
+
+test('a result that several steps share is stated once', async () => {
+  const fixture = await setupPendingApproval();
+  const { plan, dryRun: ofOneStep } = (await fixture.proposal()).value;
+  const reversed = listPatches(plan).map((step) => ({
+    ...step,
+    changes: step.changes.map(({ path, before, after }) => ({ path, before: after, after: before })),
+    patch: step.inverse,
+    inverse: step.patch,
+  }));
+  await fixture.updateProposal({ plan: { ...plan, steps: [...plan.steps, ...reversed] } });
+  await dryRunPlan.run(fixture.ports, fixture.input());
+  const { dryRun } = (await fixture.proposal()).value;
+  expect(dryRun).toMatchObject({ ok: true, forward: ofOneStep?.forward, rollback: ofOneStep?.rollback });
 });
