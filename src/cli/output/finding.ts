@@ -90,9 +90,9 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
   const limit = maxPrintedEvidence + evidence.filter((line) => 'quotation' in line).length;
   const visible = (distinct.length > 0 ? distinct : evidence).slice(0, limit).map((line) => {
     const source = sanitizeLine(shortenSource(line, object));
-    const text = formatMessage(line, at)
-      .replace(revisionDetailsPattern, '$1')
-      .replace(ownerPrefixPattern, (match, name: string) => (source.includes(` ${name}-`) ? '' : match));
+    const text = formatMessage(line, at).replace(ownerPrefixPattern, (match, name: string) =>
+      source.includes(` ${name}-`) ? '' : match,
+    );
     return line.change ? [text, ...formatDiff(line)] : [`${source === '' ? '' : `${source}: `}${shortenMessage(text)}`];
   });
   const omitted = distinct.length - visible.length;
@@ -120,8 +120,6 @@ const formatMessage = (line: CitedLine, at: Instant): string =>
 /** Events that repeat the container status. */
 const redundantEventPattern =
   /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;
-/** Pod failure details after a revision note, which earlier lines already cover. */
-const revisionDetailsPattern = /(began with revision .{1,100}? pods fail), .*$/;
 
 /** The workload prefix of a log message, redundant when the pod name is shown. */
 const ownerPrefixPattern = /^[a-z]{1,63}\/(?:[^/\s]{1,253}\/)?([^/\s:]{1,253}): /;
