@@ -3,7 +3,7 @@ import { formatCount } from '../common/text.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { getHost } from '../remediation/description.ts';
 import { describeSteps, listAllSteps, needsManualCommit, type Plan } from '../remediation/plan.ts';
-import type { PlanStep } from '../remediation/step.ts';
+import { targetsCluster } from '../remediation/step.ts';
 import { describeSources } from '../remediation/value-source.ts';
 import { type Change, type Entry, type PlanContext, type Readers, type Section, toEntries } from './section.ts';
 
@@ -33,7 +33,7 @@ export function describeChange(context: PlanContext, readers: Readers): Omit<Sec
 export function listLocations({ plan, cluster }: PlanContext): Entry[] {
   const account = formatAwsLocation(plan.target);
   return [
-    ...toEntries('Cluster', (account === undefined || plan.steps.some(isInCluster)) && cluster),
+    ...toEntries('Cluster', (account === undefined || plan.steps.some(targetsCluster)) && cluster),
     ...toEntries('Account', account),
     ...toEntries('Host', listHosts(plan).join(', ')),
   ];
@@ -47,11 +47,9 @@ function listHosts(plan: Plan): string[] {
   return [...hosts, ...rollbackOnly.map((host) => `${host} (rollback)`)];
 }
 
-const isInCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes.') || type === 'git.change';
-
 function describeImpact({ blastRadius: { workloads, replicas, services }, steps, runbook }: Plan): string {
   // Other plans count connections or instances in these fields.
-  const countsPods = runbook === undefined && steps.some(isInCluster);
+  const countsPods = runbook === undefined && steps.some(targetsCluster);
   const parts = [
     countsPods && workloads > 0 && formatCount(workloads, 'workload'),
     countsPods && replicas > 0 && formatCount(replicas, 'replica'),

@@ -40,6 +40,7 @@ export const SafetyRuleId = z.enum([
   'source',
   'rendered-effects',
   'unknown-effect',
+  'unread-objects',
   'weak-link',
   'setting',
   'partial-revert',

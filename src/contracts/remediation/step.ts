@@ -111,6 +111,9 @@ export const isImpliedStep = (step: PlanStep | undefined): boolean =>
 export const unwrapGitStep = (step: PlanStep): Exclude<PlanStep, GitStep> =>
   step.type === 'git.change' ? step.equivalent : step;
 
+/** Whether a step changes a Kubernetes cluster, directly or through Git. */
+export const targetsCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes.') || type === 'git.change';
+
 /** Lists a plan's patches, whether it applies them directly or through Git. */
 export const listPatches = ({ steps }: { steps: readonly PlanStep[] }): PatchStep[] =>
   steps.map(unwrapGitStep).filter((step) => step.type === 'kubernetes.patch');

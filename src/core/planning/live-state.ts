@@ -12,10 +12,17 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules } from '../actions/action.ts';
 import { listCallParts } from '../actions/registry.ts';
 import { findObject } from '../actions/safety/effect.ts';
-import { dependencyKinds, listSafetyKinds, listSafetyLogs, mentionsReplicas } from '../actions/safety/evidence.ts';
+import {
+  dependencyKinds,
+  listRelatedKinds,
+  listSafetyKinds,
+  listSafetyLogs,
+  mentionsReplicas,
+} from '../actions/safety/evidence.ts';
 import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -29,15 +36,6 @@ import type { CheckedPlan, CheckRefusal } from './check-plan.ts';
 import { checkPlan } from './check-plan.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
-
-/** The kind that links each kind of workload to its pods and earlier templates. */
-const revisionKinds: Partial<Record<Kind, Kind>> = {
-  Deployment: 'ReplicaSet',
-  Rollout: 'ReplicaSet',
-  StatefulSet: 'ControllerRevision',
-  DaemonSet: 'ControllerRevision',
-  CronJob: 'Job',
-};
 
 /**
  * Fetches the lists that the findings' actions are built from. Stored evidence cannot be used because it is redacted.
@@ -94,14 +92,12 @@ export async function fetchStepState(
   at: Instant,
 ): Promise<ClusterState | undefined> {
   const { plan } = proposal;
-  const subjects = plan.steps
-    .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
-    .map((step) => ({
-      target: step.ref,
-      reads: listSafetyKinds(step.type === 'kubernetes.evict' ? 'Pod' : step.ref.kind),
-      mayScale: 'changes' in step && mentionsReplicas(step.changes),
-      isRevert: includesRevert(plan.action),
-    }));
+  const subjects = plan.steps.filter(targetsCluster).map((step) => ({
+    target: step.ref,
+    reads: listSafetyKinds(step.type === 'kubernetes.evict' ? 'Pod' : step.ref.kind),
+    mayScale: 'changes' in step && mentionsReplicas(step.changes),
+    isRevert: includesRevert(plan.action),
+  }));
   if (subjects.length === 0) return undefined;
   return fetchState(await clusters.open(requireCluster(proposal), 'reader', { session: incident.id }), subjects, at);
 }
@@ -145,10 +141,7 @@ async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> 
 function listQueries({ target: { kind: targetKind, namespace }, reads, mayScale }: Subject): ListQuery[] {
   const own = Kind.safeParse(targetKind).data;
   if (own === undefined) return [];
-  const revisions = revisionKinds[own];
-  // The blast radius of every plan counts Services and pods.
-  const related: Kind[] = [...(revisions === undefined ? [] : [revisions]), 'Service', 'Pod'];
-  return [own, ...related, ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
+  return [own, ...listRelatedKinds(own), ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
     verb: 'list',
     kind,
     namespace: kinds[kind].namespaced ? namespace : undefined,

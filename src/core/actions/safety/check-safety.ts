@@ -29,6 +29,7 @@ import { setting } from './rules/settings.ts';
 import { source } from './rules/sources.ts';
 import { statefulRules } from './rules/stateful.ts';
 import { unknownEffect } from './rules/unknown-effects.ts';
+import { unreadObjects } from './rules/unread-objects.ts';
 import { weakLink } from './rules/weak-link.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
@@ -59,6 +60,7 @@ export const safetyRules: readonly SafetyRule[] = [
   pendingEdits,
   ...statefulRules,
   interruption,
+  unreadObjects,
   setting,
 ];
 

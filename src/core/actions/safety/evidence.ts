@@ -32,7 +32,22 @@ export const dependencyKinds: Kind[] = [
 /** Whether the parameters of a call, or the changes of a step, can set a replica count. */
 export const mentionsReplicas = (values: unknown): boolean => /replicas"/i.test(JSON.stringify(values));
 
-/** Lists the kinds that the rules read for a change to this kind, besides itself, its revisions, pods and Services. */
+/** The kind that links each kind of workload to its pods and earlier templates. */
+const revisionKinds = new Map<string, Kind>([
+  ['Deployment', 'ReplicaSet'],
+  ['Rollout', 'ReplicaSet'],
+  ['StatefulSet', 'ControllerRevision'],
+  ['DaemonSet', 'ControllerRevision'],
+  ['CronJob', 'Job'],
+]);
+
+/** Lists the kinds that show the revisions of this kind, and the pods and Services that a change to it reaches. */
+export function listRelatedKinds(changed: string): Kind[] {
+  const revisions = revisionKinds.get(changed);
+  return [...(revisions === undefined ? [] : [revisions]), 'Service', 'Pod'];
+}
+
+/** Lists the kinds that the rules read for a change to this kind, besides itself and the related ones. */
 export function listSafetyKinds(changed: string): Kind[] {
   if (changed === 'Pod') return podKinds;
   return templateKinds.some((kind) => kind === changed) ? workloadKinds : [];

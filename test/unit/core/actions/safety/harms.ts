@@ -1207,6 +1207,22 @@ export const harms: Harm[] = [
     (name, bad) => ({ objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()], ...restart }),
   ],
   [
+    'unread-objects',
+    'warning',
+    'restarts pods that the reader may not list',
+    (name, bad) => ({ objects: workload(name, [serving]), ...restart, forbidden: [bad ? 'Pod' : 'Node'] }),
+  ],
+  [
+    'unread-objects',
+    'warning',
+    'sets replicas although the reader may not list autoscalers',
+    (name, bad) => ({
+      objects: workload(name, [serving]),
+      ...scale(3),
+      forbidden: [bad ? 'HorizontalPodAutoscaler' : 'Ingress'],
+    }),
+  ],
+  [
     'weak-link',
     'warning',
     'undoes a change that only its time links to the failure',

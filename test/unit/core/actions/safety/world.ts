@@ -156,13 +156,15 @@ export interface Scenario {
   logs?: Record<string, string>;
   /** The kinds that were not listed. */
   unread?: Kind[];
+  /** The kinds that the reader may not list. */
+  forbidden?: Kind[];
 }
 
-type Evidence = Pick<Scenario, 'objects' | 'logs' | 'unread'>;
+type Evidence = Pick<Scenario, 'objects' | 'logs' | 'unread' | 'forbidden'>;
 
 export const toCluster = (evidence: Evidence) => createClusterState(toRecord(evidence));
 
-export function toRecord({ objects, logs = {}, unread = [] }: Evidence): ClusterStateRecord {
+export function toRecord({ objects, logs = {}, unread = [], forbidden = [] }: Evidence): ClusterStateRecord {
   const all = objects.some(({ kind }) => kind === 'Node')
     ? objects
     : [...objects, ...['a', 'b', 'c'].map((name) => node(name))];
@@ -171,7 +173,9 @@ export function toRecord({ objects, logs = {}, unread = [] }: Evidence): Cluster
       .filter((kind) => !unread.includes(kind))
       .map((kind) => ({
         query: { verb: 'list' as const, kind },
-        result: { is: 'objects' as const, objects: all.filter((item) => item.kind === kind) },
+        result: forbidden.includes(kind)
+          ? { is: 'unknown' as const, reason: 'forbidden' }
+          : { is: 'objects' as const, objects: all.filter((item) => item.kind === kind) },
       })),
     ...Object.entries(logs).map(([pod, text]) => ({
       query: { verb: 'logs' as const, namespace: 'shop', pod, container: 'app', previous: false },

@@ -1,5 +1,5 @@
 import type { Plan, Target } from '../../../../../contracts/remediation/plan.ts';
-import { listPatches, type PatchStep } from '../../../../../contracts/remediation/step.ts';
+import { listPatches, type PatchStep, targetsCluster } from '../../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../../actions/patch.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { isLongRunning } from '../../../../evidence/cluster/workloads/kinds.ts';
@@ -11,7 +11,7 @@ import { isSameObject } from '../../../executors/kubernetes/client.ts';
 export const listPlanObjects = (plan: Plan): Target[] => [
   plan.target,
   ...plan.preconditions.map(({ object }) => object),
-  ...plan.steps.filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change').map(({ ref }) => ref),
+  ...plan.steps.filter(targetsCluster).map(({ ref }) => ref),
 ];
 
 /** Lists the other objects that a plan is meant to restore. */
@@ -50,8 +50,7 @@ function isRetired(plan: Plan, object: Target): boolean {
 /** Whether the plan gives a workload a new revision. Other executors are assumed to do so for the target. */
 export const createsRevision = (plan: Plan, object: Target): boolean =>
   listPatchesOf(plan, object).some(changesPodTemplate) ||
-  (isSameObject(plan.target, object) &&
-    plan.steps.some(({ type }) => !type.startsWith('kubernetes.') && type !== 'git.change'));
+  (isSameObject(plan.target, object) && !plan.steps.every(targetsCluster));
 
 /** Returns the value that the plan sets at a JSON Pointer of an object, if any. */
 export const findPlannedValue = (plan: Plan, object: Target, pointer: string): unknown =>

@@ -1,0 +1,32 @@
+import { isFailedRead } from '../../../../contracts/diagnosis/gaps.ts';
+import { kinds } from '../../../../contracts/kubernetes/core.ts';
+import { targetsCluster } from '../../../../contracts/remediation/step.ts';
+import type { PlanEffect } from '../effect.ts';
+import type { Effect } from '../effects/effects.ts';
+import { listRelatedKinds, listSafetyKinds } from '../evidence.ts';
+import { type Objection, type SafetyRule, warn } from '../rule.ts';
+
+/** A reader that is limited to namespaces can list no other kinds. The rules that need those name that limit themselves. */
+function checkNamespace({ cluster }: PlanEffect, namespace: string, effects: readonly Effect[]): Objection[] {
+  const changed = [...new Set(effects.map(({ resource }) => resource.kind))];
+  const needed = new Set(changed.flatMap((kind) => [...listRelatedKinds(kind), ...listSafetyKinds(kind)]));
+  const unread = [...needed].filter((kind) => {
+    if (!kinds[kind].namespaced) return false;
+    const listed = cluster.list(kind, namespace);
+    return listed.is === 'unknown' && isFailedRead(listed.reason);
+  });
+  if (unread.length === 0) return [];
+  const names = unread.map((kind) => kinds[kind].plural).join(', ');
+  return warn(`Mendgate could not list ${names} in namespace ${namespace}, so it may miss a harm of this plan`);
+}
+
+/** The other rules take a list that could not be read for an empty one, so their silence then shows nothing. */
+export const unreadObjects: SafetyRule = {
+  id: 'unread-objects',
+  check(plan) {
+    const inCluster = plan.effects.filter(({ step }) => targetsCluster(step));
+    return [...Map.groupBy(inCluster, ({ resource }) => resource.namespace)].flatMap(([namespace, effects]) =>
+      namespace === undefined ? [] : checkNamespace(plan, namespace, effects),
+    );
+  },
+};
