@@ -12,23 +12,27 @@ import { isThrown } from '../../evidence/logs/severity.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { hasWord } from '../changes/field-weight.ts';
 import type { Callee } from './component.ts';
-import { getMessage, hasKind, isTimeout } from './error-kinds.ts';
+import { getMessage, hasKind, isServerFault, isTimeout } from './error-kinds.ts';
 import type { Workload } from './workload.ts';
 
 type WorkloadCallee = Callee<Workload>;
+
+const requestPath = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S*/g;
 
 /** Finds the dependency that an error names by its address, its client library or its setting, or the only one that fits. */
 export function findCallee(cluster: ClusterState, caller: Workload, error: LogPattern): WorkloadCallee | undefined {
   const callees = listCallees(cluster, caller);
   const [message, whole] = [getMessage(error), error.entry.texts.join('\n')];
   const products = detectErrorProducts({ line: message, context: whole });
-  const mentions = (word: string) => word !== '' && hasWord(message.toLowerCase(), word);
-  const byAddress = (callee: WorkloadCallee) => listAddresses(callee).some(mentions);
+  const mentions = (word: string, text = message) => word !== '' && hasWord(text.toLowerCase(), word);
+  const byAddress = (callee: WorkloadCallee) => listAddresses(callee).some((address) => mentions(address));
   const byPort = ({ address, component }: WorkloadCallee) =>
     !component && error.matches.some(({ port }) => port !== undefined && port === address.port);
   const byProduct = (callee: WorkloadCallee) => callee.products.some((product) => products.includes(product));
+  // Any error can quote the path of a request, such as `/api/orders`. Only for a failed call does it show who was called.
+  const statement = isServerFault(error) ? message : message.replace(requestPath, '');
   const byName = ({ address, component }: WorkloadCallee) =>
-    component !== undefined && mentions(address.host.split('.')[0] ?? '');
+    component !== undefined && mentions(address.host.split('.')[0] ?? '', statement);
   const bySetting = ({ edge }: WorkloadCallee) =>
     edge !== undefined && edge.name !== '' && (mentions(toNameStem(edge.name)) || hasWord(whole, edge.name));
   const named = [byAddress, byPort, byProduct, byName, bySetting]

@@ -185,6 +185,16 @@ describe('what the errors say', () => {
     );
   });
 
+  test.for([
+    ['ERROR body is too large, request: "POST /orders/7 HTTP/1.1"', 'front is failing for an unknown reason'],
+    ['ERROR GET /v1/orders?page=2: template is missing', 'front is failing for an unknown reason'],
+    ['ERROR GET /orders/7: connection reset by peer', 'Calls from front to orders fail'],
+  ] as const)('the path of a request names a dependency only for a failed call: %s', async ([error, title]) => {
+    const caller = front(toOrders, earlier('INFO served'), lately(error));
+    const callee = { port: 8080, log: [always('INFO order stored')] };
+    expect((await investigate({ front: caller, orders: callee })).title).toBe(title);
+  });
+
   test('of two dependencies with new errors, the one that logs more is followed', async () => {
     const db = { ...database, log: [earlier('LOG: checkpoint'), lately('ERROR: duplicate key value', 25)] };
     const result = await investigate({ front: front({ ...toDatabase, ...toOrders }), db, orders: orders({}, bug) });
