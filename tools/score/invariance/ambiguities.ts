@@ -39,6 +39,12 @@ const ambiguities: readonly Ambiguity[] = [
     reason:
       'The added line is the only error that the crashed container has logged, so it is quoted instead of the exit code.',
   },
+  {
+    recordings: ['compound-010.1'],
+    additions: ['alert'],
+    rules: ['cause'],
+    reason: 'There are two faults, and either breaks the requests. The alert puts the one that has a plan first.',
+  },
 ];
 
 /** Returns why a violation is accepted for a recording, if it is. */
