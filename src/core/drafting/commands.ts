@@ -28,8 +28,9 @@ const obstacles = {
   environment: 'Steps do not share variables, so the environment of the connection must set it.',
 };
 
-/** Bounds the work for a page. Each is parsed and checked several times. */
+/** These bound the work for a page, because each statement is parsed and checked several times. */
 const maxStatements = 250;
+const maxCharacters = 12_000;
 /** Bounds how much longer a command gets with the values of its variables. */
 const maxVariableUses = 30;
 
@@ -48,11 +49,13 @@ export function listCommands(
   const values = new Map<string, string>();
   let hasSession = false;
   let namespace: string | undefined;
-  let remaining = maxStatements;
+  const read = { statements: 0, characters: 0 };
   for (const block of blocks) {
     let isInOutput = false;
     for (const written of isSql(block.code) ? [block.code] : splitStatements(block.code)) {
-      if (remaining-- === 0) return { commands, isComplete: false };
+      read.statements += 1;
+      read.characters += written.length;
+      if (read.statements > maxStatements || read.characters > maxCharacters) return { commands, isComplete: false };
       const { code: statement, variable, value } = readStatement(written, values);
       if (variable !== undefined) values.delete(variable);
       if (variable !== undefined && value !== undefined) values.set(variable, value);

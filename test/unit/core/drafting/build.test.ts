@@ -147,6 +147,7 @@ test('a draft says when it does not list every command', () => {
   const commands = Array.from({ length: 70 }, (_, index) => code(`${check}/${index}`)).join('');
   expect(draft(commands)?.description).toContain('Only 40 of 51');
   expect(draft(`## A${code(check)}## B\n${'> '.repeat(30)}\`${fix}\``)?.description).toContain('too long');
+  expect(draft(code(check) + code(`ls /${'a'.repeat(3500)}`).repeat(4))?.description).toContain('too long');
 });
 
 test('selected commands keep the order of the page, and get a checkpoint and parameters', () => {
