@@ -57,8 +57,7 @@ export function listCommands(
       read.characters += written.length;
       if (read.statements > maxStatements || read.characters > maxCharacters) return { commands, isComplete: false };
       const { code: statement, variable, value } = readStatement(written, values);
-      if (variable !== undefined) values.delete(variable);
-      if (variable !== undefined && value !== undefined) values.set(variable, value);
+      if (variable !== undefined) assign(values, variable, value);
       if (variable !== undefined && isForPrograms(written, variable, chunks))
         commands.push({ written, code: written, chunk: findPassage(block, written), obstacle: obstacles.environment });
       if (statement === undefined) continue;
@@ -76,6 +75,14 @@ export function listCommands(
     }
   }
   return { commands, isComplete };
+}
+
+const hasPlaceholder = (value = ''): boolean => /<|\{\{/.test(value);
+
+/** Records the value of a variable, or that it is unknown. A fixed value that follows a placeholder is only an example. */
+function assign(values: Map<string, string>, variable: string, value: string | undefined): void {
+  if (value === undefined) values.delete(variable);
+  else if (hasPlaceholder(value) || !hasPlaceholder(values.get(variable))) values.set(variable, value);
 }
 
 /** A variable that a page exports and never reads is meant for a program, as `AWS_PROFILE` is. */

@@ -93,6 +93,14 @@ test('the names in a Go template or an awk program are not placeholders', () => 
   expect(listRuns(code(command))).toEqual([command]);
 });
 
+test('an example does not take the place of the placeholder that a variable has', () => {
+  const read = 'kubectl get deployment $NAME';
+  const page = code(`NAME=<app>\n${read}`) + code(`NAME=legacy\n${read}`) + code('kubectl get service $NAME');
+  const result = draft(page);
+  expect(result?.steps.filter(({ run }) => run)).toHaveLength(2);
+  expect(JSON.stringify(result)).not.toContain('legacy');
+});
+
 test('a variable that a page exports for its programs is listed as left out', () => {
   expect(draft(code('export AWS_PROFILE=prod\naws ecs list-clusters'))?.leftOut).toMatchObject([
     { text: 'export AWS_PROFILE=prod', reason: expect.stringContaining('connection must set it') },
