@@ -8,6 +8,7 @@ import { isEncrypted, isExternalHost } from '../../evidence/graph/dependency.ts'
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getLoggedEdges } from '../../evidence/graph/inferred-edges.ts';
 import type { LogPattern } from '../../evidence/logs/pattern.ts';
+import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { isThrown } from '../../evidence/logs/severity.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { hasWord } from '../changes/field-weight.ts';
@@ -30,11 +31,14 @@ export function findCallee(cluster: ClusterState, caller: Workload, error: LogPa
     !component && error.matches.some(({ port }) => port !== undefined && port === address.port);
   const byProduct = (callee: WorkloadCallee) => callee.products.some((product) => products.includes(product));
   // Any error can quote the path of a request, such as `/api/orders`. Only for a failed call does it show who was called.
-  const statement = isServerFault(error) ? message : message.replace(requestPath, '');
+  const isFailedCall = isServerFault(error) || error.matches.some(({ kind }) => isDependencySignal(kind));
+  const textWithNames = isFailedCall ? message : message.replace(requestPath, '');
   const byName = ({ address, component }: WorkloadCallee) =>
-    component !== undefined && mentions(address.host.split('.')[0] ?? '', statement);
+    component !== undefined && mentions(address.host.split('.')[0] ?? '', textWithNames);
   const bySetting = ({ edge }: WorkloadCallee) =>
-    edge !== undefined && edge.name !== '' && (mentions(toNameStem(edge.name)) || hasWord(whole, edge.name));
+    edge !== undefined &&
+    edge.name !== '' &&
+    (mentions(toNameStem(edge.name), textWithNames) || hasWord(whole, edge.name));
   const named = [byAddress, byPort, byProduct, byName, bySetting]
     .map((test) => pickOnly(callees.filter(test)))
     .find(Boolean);

@@ -187,7 +187,8 @@ describe('what the errors say', () => {
 
   test.for([
     ['ERROR body is too large, request: "POST /orders/7 HTTP/1.1"', 'front is failing for an unknown reason'],
-    ['ERROR GET /v1/orders?page=2: template is missing', 'front is failing for an unknown reason'],
+    ['ERROR GET /v1/order?page=2: template is missing', 'front is failing for an unknown reason'],
+    ['ERROR client: GET /orders/7 returned 401 Unauthorized', 'Calls from front to orders fail'],
     ['ERROR GET /orders/7: connection reset by peer', 'Calls from front to orders fail'],
   ] as const)('the path of a request names a dependency only for a failed call: %s', async ([error, title]) => {
     const caller = front(toOrders, earlier('INFO served'), lately(error));
