@@ -52,7 +52,8 @@ export function fetchPlanningState(
       .flatMap((call) => listCallParts(call, call.target ?? analysis.object).map((part) => ({ ...part, call })))
       .map(({ action, target, call }) => {
         const reads = typeof action.reads === 'function' ? action.reads(target.kind) : action.reads;
-        const checked = listRules(action, target.kind).flatMap(({ kind }) => listSafetyKinds(kind));
+        const written = listRules(action, target.kind).map(({ kind }) => kind);
+        const checked = written.flatMap((kind) => [...listRelatedKinds(kind), ...listSafetyKinds(kind)]);
         return {
           target,
           reads: [...reads, ...checked],

@@ -6,21 +6,21 @@ import type { Effect } from '../effects/effects.ts';
 import { listRelatedKinds, listSafetyKinds } from '../evidence.ts';
 import { type Objection, type SafetyRule, warn } from '../rule.ts';
 
-/** A reader that is limited to namespaces can list no other kinds. The rules that need those name that limit themselves. */
 function checkNamespace({ cluster }: PlanEffect, namespace: string, effects: readonly Effect[]): Objection[] {
   const changed = [...new Set(effects.map(({ resource }) => resource.kind))];
   const needed = new Set(changed.flatMap((kind) => [...listRelatedKinds(kind), ...listSafetyKinds(kind)]));
   const unread = [...needed].filter((kind) => {
+    // A team's own credentials often cannot list nodes or volumes, which must not make all of its plans suspect.
     if (!kinds[kind].namespaced) return false;
     const listed = cluster.list(kind, namespace);
     return listed.is === 'unknown' && isFailedRead(listed.reason);
   });
   if (unread.length === 0) return [];
   const names = unread.map((kind) => kinds[kind].plural).join(', ');
-  return warn(`Mendgate could not list ${names} in namespace ${namespace}, so it may miss a harm of this plan`);
+  return warn(`the check is incomplete until Mendgate's reader can list ${names} in namespace ${namespace}`);
 }
 
-/** The other rules take a list that could not be read for an empty one, so their silence then shows nothing. */
+/** Warns of the lists that could not be read. The other rules treat those as empty, and so find no harm in them. */
 export const unreadObjects: SafetyRule = {
   id: 'unread-objects',
   check(plan) {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { SourcedCall } from '../../../../../src/contracts/remediation/plan.ts';
 import { SafetyRuleId } from '../../../../../src/contracts/remediation/safety.ts';
 import { checkSafety, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
@@ -74,6 +75,23 @@ test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includ
     expect(checkSafety({ ...input, cluster }).warnings).toContainEqual(expect.objectContaining({ rule: 'saturation' }));
   },
 );
+
+test('planning reads the revisions of a restarted consumer, as the check before the execution does', async () => {
+  const container = { envFrom: [{ configMapRef: { name: 'settings' } }] };
+  const objects = [object('ConfigMap', 'settings', { data: { A: '1' } }), ...workload('web', [{ container }])];
+  const input = toInput({ objects, action: 'configuration.set-value', params: { key: 'A', value: '2' } });
+  if (typeof input === 'string') throw new Error(input);
+  const client: Pick<Cluster, 'list'> = {
+    async list(kind) {
+      if (kind === 'ReplicaSet') throw new MendgateError('Forbidden', 'list is denied', 'Grant it.');
+      return objects.filter((item) => item.kind === kind);
+    },
+  };
+  const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
+  const actions = [{ ...input.plan.action, source: 'submitter' } as SourcedCall];
+  const cluster = await fetchPlanningState(client as Cluster, [{ analysis, actions }], input.cluster.at);
+  expect(checkSafety({ ...input, cluster }).warnings.map(({ rule }) => rule)).toContain('unread-objects');
+});
 
 test('a revert may restore a shared Secret and a mount path that only the change history shows', () => {
   const release = (mountPath: string, secrets: string[]): Release => ({
