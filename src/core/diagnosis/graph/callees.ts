@@ -19,6 +19,8 @@ import type { Workload } from './workload.ts';
 type WorkloadCallee = Callee<Workload>;
 
 const requestPath = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S*/g;
+/** A proxy returns these if the server behind it fails (RFC 9110, section 15.6). */
+const gatewayStatus = /\s50[2-4]\b/;
 
 /** Finds the dependency that an error names by its address, its client library or its setting, or the only one that fits. */
 export function findCallee(cluster: ClusterState, caller: Workload, error: LogPattern): WorkloadCallee | undefined {
@@ -31,8 +33,7 @@ export function findCallee(cluster: ClusterState, caller: Workload, error: LogPa
     !component && error.matches.some(({ port }) => port !== undefined && port === address.port);
   const byProduct = (callee: WorkloadCallee) => callee.products.some((product) => products.includes(product));
   // Any error can quote the path of a request, such as `/api/orders`. Only for a failed call does it show who was called.
-  const isFailedCall = isServerFault(error) || error.matches.some(({ kind }) => isDependencySignal(kind));
-  const textWithNames = isFailedCall ? message : message.replace(requestPath, '');
+  const textWithNames = isFailedCall(error) ? message : message.replace(requestPath, '');
   const byName = ({ address, component }: WorkloadCallee) =>
     component !== undefined && mentions(address.host.split('.')[0] ?? '', textWithNames);
   const bySetting = ({ edge }: WorkloadCallee) =>
@@ -48,6 +49,11 @@ export function findCallee(cluster: ClusterState, caller: Workload, error: LogPa
   const only = products.length === 0 ? pickOnly(listFitting(callees, error)) : undefined;
   return only && { ...only, isAssumed: true };
 }
+
+const isFailedCall = (error: LogPattern): boolean =>
+  isServerFault(error) ||
+  error.matches.some(({ kind }) => isDependencySignal(kind)) ||
+  gatewayStatus.test(getMessage(error));
 
 /** Lists the dependencies that an error can come from, if it shows a protocol but no data store. */
 function listFitting(callees: readonly WorkloadCallee[], error: LogPattern): readonly WorkloadCallee[] {
