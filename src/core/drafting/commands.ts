@@ -77,12 +77,13 @@ export function listCommands(
   return { commands, isComplete };
 }
 
-const hasPlaceholder = (value = ''): boolean => /<|\{\{/.test(value);
+/** Whether a value has a placeholder, such as `<name>` or `{{name}}`, which the page's reader must fill in. */
+const asksForValue = (value = ''): boolean => /<|\{\{/.test(value);
 
 /** Records the value of a variable, or that it is unknown. A fixed value that follows a placeholder is only an example. */
 function assign(values: Map<string, string>, variable: string, value: string | undefined): void {
   if (value === undefined) values.delete(variable);
-  else if (hasPlaceholder(value) || !hasPlaceholder(values.get(variable))) values.set(variable, value);
+  else if (asksForValue(value) || !asksForValue(values.get(variable))) values.set(variable, value);
 }
 
 /** A variable that a page exports and never reads is meant for a program, as `AWS_PROFILE` is. */

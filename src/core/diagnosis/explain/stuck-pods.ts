@@ -11,7 +11,6 @@ import type { Evidence } from '../../evidence/finding.ts';
 import { hasClientImpact } from '../../evidence/graph/client-errors.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
-import { summarizeEntry } from '../../evidence/logs/entries.ts';
 import { quotePattern } from '../../evidence/logs/pattern.ts';
 import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { listNewPatterns, type WorkloadPattern } from '../../evidence/logs/workload-patterns.ts';
@@ -19,7 +18,7 @@ import { listServingWorkloads } from '../../evidence/metrics/serving-workloads.t
 import type { ClusterState } from '../../evidence/types.ts';
 import { podsStuck } from '../causes/requests/registry.ts';
 import { isFailing, listReachable } from '../graph/component.ts';
-import { hasKind, isTimeout } from '../graph/error-kinds.ts';
+import { hasGatewayStatus, hasKind, isTimeout } from '../graph/error-kinds.ts';
 import type { Workload, WorkloadError } from '../graph/workload.ts';
 import {
   type Explainer,
@@ -203,7 +202,7 @@ const isHung = ({ cluster }: WorkloadFailure, pod: Pod): boolean =>
 function mayBeRelaying(failure: WorkloadFailure, errors: readonly WorkloadPattern[]): boolean {
   const { cluster, source } = failure;
   return (
-    errors.some(({ entry }) => /(?<![\w./:-])50[234](?![\w./-])/.test(summarizeEntry(entry))) ||
+    errors.some(hasGatewayStatus) ||
     getDependencyEdges(cluster, source.object).some(({ destination }) => destination.to !== 'service') ||
     // A pooler or proxy looks healthy while the server behind it, or its own queue, is in trouble.
     listReachable(source.dependencies, 'calls').some(isFailing) ||

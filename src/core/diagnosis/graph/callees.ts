@@ -13,14 +13,12 @@ import { isThrown } from '../../evidence/logs/severity.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { hasWord } from '../changes/field-weight.ts';
 import type { Callee } from './component.ts';
-import { getMessage, hasKind, isServerFault, isTimeout } from './error-kinds.ts';
+import { getMessage, hasGatewayStatus, hasKind, isServerFault, isTimeout } from './error-kinds.ts';
 import type { Workload } from './workload.ts';
 
 type WorkloadCallee = Callee<Workload>;
 
 const requestPath = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S*/g;
-/** A proxy returns these if the server behind it fails (RFC 9110, section 15.6). */
-const gatewayStatus = /\s50[2-4]\b/;
 
 /** Finds the dependency that an error names by its address, its client library or its setting, or the only one that fits. */
 export function findCallee(cluster: ClusterState, caller: Workload, error: LogPattern): WorkloadCallee | undefined {
@@ -51,9 +49,7 @@ export function findCallee(cluster: ClusterState, caller: Workload, error: LogPa
 }
 
 const isFailedCall = (error: LogPattern): boolean =>
-  isServerFault(error) ||
-  error.matches.some(({ kind }) => isDependencySignal(kind)) ||
-  gatewayStatus.test(getMessage(error));
+  isServerFault(error) || error.matches.some(({ kind }) => isDependencySignal(kind)) || hasGatewayStatus(error);
 
 /** Lists the dependencies that an error can come from, if it shows a protocol but no data store. */
 function listFitting(callees: readonly WorkloadCallee[], error: LogPattern): readonly WorkloadCallee[] {

@@ -1,5 +1,6 @@
 // What an error says about the kind of fault behind it.
 
+import { summarizeEntry } from '../../evidence/logs/entries.ts';
 import type { LogPattern } from '../../evidence/logs/pattern.ts';
 import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { isThrown } from '../../evidence/logs/severity.ts';
@@ -38,6 +39,10 @@ export const hasKind = ({ matches }: LogPattern, ...kinds: readonly LogSignalKin
 /** Whether an error says that time ran out. */
 export const isTimeout = (error: LogPattern): boolean =>
   hasKind(error, 'timed-out') || /timed? ?out(?![a-z=(])/i.test(getMessage(error));
+
+/** Whether an error has a status that a proxy returns if the server behind it fails (RFC 9110, section 15.6). */
+export const hasGatewayStatus = ({ entry }: LogPattern): boolean =>
+  /(?<![\w./:-])50[234](?![\w./-])/.test(summarizeEntry(entry));
 
 /** Whether an error shows that a call failed through no fault of the request. */
 export const isServerFault = (error: LogPattern): boolean => hasKind(error, ...serverKinds) || isTimeout(error);
