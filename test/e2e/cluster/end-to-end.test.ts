@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { V1Deployment } from '@kubernetes/client-node';
+import type { V1ClusterRole, V1Deployment } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
@@ -266,6 +266,28 @@ describe('end to end on a real control plane', () => {
     const { plan } = await waitForApprovalRequest(namespace);
     expect(plan.action.params).toMatchObject({ memoryLimit: '256Mi' });
     expect(plan.basis).toContain('recovered 1 of 1 time here, where other values failed 1 time;');
+  });
+
+  test('a plan is not routine if the API server denies a list that the safety check needs', async () => {
+    const namespace = 'shop-denied';
+    const kube = createWorkloadClient(admin, namespace);
+    await deployWithFault(admin, namespace, faults.oom, 'cart');
+    const rolePath = '/apis/rbac.authorization.k8s.io/v1/clusterroles/mendgate-reader';
+    const { rules = [] } = await kube.read<V1ClusterRole>(rolePath);
+    const setRules = (value: V1ClusterRole['rules']) =>
+      admin('PATCH', rolePath, [{ op: 'replace', path: '/rules', value }], { type: patchTypes.json });
+    onTestFinished(async () => void (await setRules(rules)));
+    const denied = 'persistentvolumeclaims';
+    await setRules(
+      rules.map((rule) => ({ ...rule, resources: rule.resources?.filter((name) => name !== denied) ?? [] })),
+    );
+    const reader = createKubeClient(controlPlane.kubeconfigs.reader);
+    const isDenied = async () => (await reader('GET', `/api/v1/namespaces/${namespace}/${denied}`)).code === 403;
+    await pollUntil('the narrower role', isDenied, { timeoutMs: 60_000 });
+
+    await server.sendAlert(buildAlertPayload(namespace, 'cart'));
+    const { plan } = await waitForApprovalRequest(namespace);
+    expect(plan.warnings).toMatchObject([{ rule: 'unread-objects', message: expect.stringContaining(denied) }]);
   });
 
   test('the API server denies real writes from the dry-run identity', async () => {
