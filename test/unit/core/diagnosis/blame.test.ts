@@ -17,6 +17,7 @@ import {
   container,
   crashLoopStatus,
   deployment,
+  event,
   pod,
   replicaSetName,
   running,
@@ -34,6 +35,7 @@ interface Release {
   image?: string;
   cpu?: string;
   isReadOnly?: boolean;
+  probePort?: number | string;
 }
 interface App extends Omit<Release, 'age'> {
   releases?: Release[];
@@ -52,12 +54,18 @@ const twoDays = 172_800;
 
 function buildContainer(releases: readonly Release[]) {
   const env: Release['env'] = Object.assign({}, ...releases.map((release) => release.env));
-  const { image = 'registry.example/app:1', cpu = '1', isReadOnly }: Release = Object.assign({}, ...releases);
+  const {
+    image = 'registry.example/app:1',
+    cpu = '1',
+    isReadOnly,
+    probePort,
+  }: Release = Object.assign({}, ...releases);
   return container({
     image,
     env: Object.entries(env ?? {}).map(([name, value]) => ({ name, value })),
     resources: { limits: { cpu } },
     ...(isReadOnly && { securityContext: { readOnlyRootFilesystem: true } }),
+    ...(probePort && { readinessProbe: { httpGet: { path: '/healthz', port: probePort } } }),
     startupProbe: { httpGet: { port: 'http' }, periodSeconds: 10, failureThreshold: 30 },
   });
 }
@@ -357,6 +365,22 @@ describe('a release of a database, long before it refuses writes', () => {
     expect(text).toContain('Why: db refuses writes.');
     expect(fixes).toEqual([]);
   });
+});
+
+// Errors cannot name a port as short as 80, and a pod that has just started does not count as failing yet.
+test.for([
+  { probePort: 80, age: 600 },
+  { probePort: 9090, age: 10 },
+])('the port of a probe is restored $age seconds after a release has set it to $probePort', ({ probePort, age }) => {
+  const app: App = { probePort: 'http', releases: [{ age, probePort }], state: 'starting', olderPod: 'ready' };
+  const { objects } = buildApp('api', app);
+  const refusal = `Readiness probe failed: dial tcp 10.1.0.7:${probePort}: connect: connection refused`;
+  const events = objects
+    .filter(({ metadata }) => metadata.name.endsWith('x7k2p'))
+    .map((instance) => event(instance, 'Unhealthy', refusal, { first: 1, last: 1 }));
+  const { text, fixes } = showFirstScreen(cluster([...objects, ...events]), { alerts: [alertOn('api', 1)] });
+  expect(text).toMatch(/Why: .*wrong port, after a change/);
+  expect(fixes).toEqual([expect.stringContaining('readiness probe')]);
 });
 
 test('an image is undone if it needs a column that the database lacks', () => {

@@ -91,11 +91,16 @@ export const probeWrongPort = defineCause({
     });
   }),
   fixes: [
-    rollBack(['ports'], {
-      hasSameFault: (context: WorkloadContext<{ probe: ProbeName }>) => !hasProbeWorked(context, context.facts.probe),
-    }),
+    {
+      ...rollBack(['ports'], {
+        hasSameFault: (context: WorkloadContext<{ probe: ProbeName }>) => !hasProbeWorked(context, context.facts.probe),
+      }),
+      // The probe's own port can be the one that changed. The next fix restores that without a rollback.
+      producedBy: ['ports', 'port'],
+    },
     {
       action: 'workload.set-probe',
+      faultyFields: probeNames.map((probe) => `${probe}.port`),
       derive: onWorkload((context) => {
         const { container, probe, handler, port, expectedPort } = context.facts;
         if (hasProbeWorked(context, probe)) return undefined;
