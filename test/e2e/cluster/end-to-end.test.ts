@@ -46,18 +46,18 @@ import {
   startServerProcess,
 } from '../../support/process/server-process.ts';
 
-/** Injected faults with their expected cause, action and result. */
+/** Injected faults with their expected cause, actions and result. */
 const cases: {
   fault: ClusterFault;
   cause: string;
-  action: string;
+  actions: string[];
   getFixedValue: (deployment: V1Deployment) => unknown;
   expected: unknown;
 }[] = [
   {
     fault: faults.oom,
     cause: 'pod.memory-limit-exceeded',
-    action: 'workload.set-resources',
+    actions: ['workload.set-resources'],
     getFixedValue: (resource) => getAppContainer(resource)?.resources?.limits?.memory,
     // The limit of the last healthy revision.
     expected: '256Mi',
@@ -65,14 +65,14 @@ const cases: {
   {
     fault: faults.pull,
     cause: 'pod.image-not-found',
-    action: 'workload.set-image',
+    actions: ['workload.set-image'],
     getFixedValue: (resource) => getAppContainer(resource)?.image,
     expected: 'shop/app:1.4.2',
   },
   {
     fault: faults.exit1,
     cause: 'pod.variable-missing',
-    action: 'workload.roll-back',
+    actions: ['workload.roll-back'],
     getFixedValue: (resource) => getAppContainer(resource)?.env,
     expected: [{ name: 'DATABASE_URL', value: 'postgres://db' }],
   },
@@ -80,21 +80,22 @@ const cases: {
     // The patch tests a value with & and >, and a start time of 1970 must not lengthen the stability window.
     fault: faults.start,
     cause: 'pod.command-not-found',
-    action: 'workload.roll-back',
+    actions: ['workload.roll-back'],
     getFixedValue: (resource) => getAppContainer(resource)?.command,
     expected: undefined,
   },
   {
     fault: faults.probe,
     cause: 'pod.probe-wrong-port',
-    action: 'workload.set-probe',
+    // The new pod is seconds old, so its release may or may not be blamed yet. Both fixes name the same port.
+    actions: ['change.revert', 'workload.set-probe'],
     getFixedValue: (resource) => getAppContainer(resource)?.readinessProbe?.httpGet?.port,
-    expected: 8080,
+    expected: expect.toBeOneOf(['http', 8080]),
   },
   {
     fault: faults.config,
     cause: 'pod.reference-missing',
-    action: 'workload.roll-back',
+    actions: ['workload.roll-back'],
     getFixedValue: (resource) => getAppContainer(resource)?.envFrom?.[0]?.configMapRef?.name,
     expected: 'app-config',
   },
@@ -173,7 +174,7 @@ const waitForIncidentEnd = async (namespace: string, within = 120_000): Promise<
 describe('end to end on a real control plane', () => {
   test.for(cases)(
     '$fault.title: diagnoses, waits for approval, remediates and verifies',
-    async ({ fault, cause, action, getFixedValue, expected }) => {
+    async ({ fault, cause, actions, getFixedValue, expected }) => {
       const namespace = `shop-${fault.name}`;
       await deployWithFault(admin, namespace, fault, 'cart');
       expect(await server.sendAlert(buildAlertPayload(namespace, 'cart'))).toBe(202);
@@ -184,7 +185,7 @@ describe('end to end on a real control plane', () => {
         object: { kind: 'Deployment', namespace, name: 'cart' },
         cause: { id: cause },
       });
-      expect(approvalRequest.plan.action.id).toBe(action);
+      expect(approvalRequest.plan.action.id).toBeOneOf(actions);
       expect(approvalRequest.dryRun).toMatchObject({ ok: true });
       // The Kubernetes audit log must show no writes before approval.
       expect(filterPersistedWrites(readAudit(controlPlane.dir), namespace)).toEqual([]);
