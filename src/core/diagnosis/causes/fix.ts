@@ -35,7 +35,10 @@ export type Derived = FixValues | undefined | readonly (FixValues | undefined)[]
 
 /** An action that fixes a cause, and how to derive its values. `F` is the facts that it reads. */
 export interface Fix<F = unknown> {
-  /** For a rollback: the fields of a pod template whose change can produce the cause. No other change is blamed for it. */
+  /**
+   * For a rollback: the fields of a pod template whose change can produce the cause. Besides the `faultyFields` of the
+   * cause's fixes, no other field is blamed for it.
+   */
   producedBy?: readonly string[];
   /** The fields, such as `limits.cpu`, in whose value the cause lies. A change that has set one is the likely source. */
   faultyFields?: readonly string[];

@@ -91,13 +91,9 @@ export const probeWrongPort = defineCause({
     });
   }),
   fixes: [
-    {
-      ...rollBack(['ports'], {
-        hasSameFault: (context: WorkloadContext<{ probe: ProbeName }>) => !hasProbeWorked(context, context.facts.probe),
-      }),
-      // The probe's own port can be the one that changed. The next fix restores that without a rollback.
-      producedBy: ['ports', 'port'],
-    },
+    rollBack(['ports'], {
+      hasSameFault: (context: WorkloadContext<{ probe: ProbeName }>) => !hasProbeWorked(context, context.facts.probe),
+    }),
     {
       action: 'workload.set-probe',
       faultyFields: probeNames.map((probe) => `${probe}.port`),
