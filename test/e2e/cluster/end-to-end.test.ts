@@ -87,7 +87,8 @@ const cases: {
   {
     fault: faults.probe,
     cause: 'pod.probe-wrong-port',
-    // The new pod is seconds old, so its release may or may not be blamed yet. Both fixes name the same port.
+    // A pod counts as failing after a minute. Until then, its release is a weak suspect, which is no longer blamed if the
+    // diagnosis is some 50 seconds late. The cause's own fix then sets the same port.
     actions: ['change.revert', 'workload.set-probe'],
     getFixedValue: (resource) => getAppContainer(resource)?.readinessProbe?.httpGet?.port,
     expected: expect.toBeOneOf(['http', 8080]),
