@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { AlertQuery } from '../alerts/query.ts';
-import { ReleaseRef } from '../changes/suspect.ts';
 import { Guardrails } from '../config/settings.ts';
 import { ClusterStateRecord } from '../diagnosis/cluster-state.ts';
+import { EarlierResults } from '../diagnosis/earlier-results.ts';
 import { ExhaustedFix } from '../learning/exhausted-fix.ts';
 import { maxVerificationViews, VerificationView } from '../remediation/verification.ts';
 
@@ -29,7 +29,7 @@ export const DiagnosisInput = z.strictObject({
   incident: z.string(),
   alerts: z.array(DiagnosedAlert),
   guardrails: Guardrails,
-  healthyReleases: z.array(ReleaseRef).max(100),
+  ...EarlierResults.shape,
   exhaustedFixes: z.array(ExhaustedFix).max(100),
 });
 

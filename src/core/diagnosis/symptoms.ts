@@ -1,8 +1,8 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../contracts/alerts/query.ts';
-import type { ReleaseRef } from '../../contracts/changes/suspect.ts';
 import { formatResource, type Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { EarlierResults } from '../../contracts/diagnosis/earlier-results.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -25,14 +25,13 @@ export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | '
 /** What to explain: some alerts or, without `alerts`, every unhealthy object in the scope. */
 export interface Symptoms extends Scope {
   alerts?: readonly ObservedAlert[] | undefined;
-  /** The releases that an earlier diagnosis of these alerts saw at work. The logs that showed it may be gone. */
-  healthyReleases?: readonly ReleaseRef[] | undefined;
+  earlier?: EarlierResults | undefined;
 }
 
 /** Alerts, located in the evidence. */
 export interface Alerting {
   firing: readonly ObservedAlert[];
-  healthyReleases: readonly ReleaseRef[];
+  earlier?: EarlierResults | undefined;
   /** One for each distinct resource. */
   subjects: readonly (Subject & { resource: Resource })[];
   /** The objects that the resources stand for. */
@@ -49,7 +48,7 @@ export function getAlertResource(alert: AlertLocation): Resource | undefined {
 }
 
 /** Returns the scope to examine. The cause of an alert may be anywhere in what was read for it. */
-export function resolveScope({ reads }: ClusterStateRecord, { alerts, healthyReleases: _, ...scope }: Symptoms): Scope {
+export function resolveScope({ reads }: ClusterStateRecord, { alerts, earlier: _, ...scope }: Symptoms): Scope {
   if (alerts === undefined) return scope;
   const namespace = reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
   const { disabledCauses } = scope;
@@ -57,7 +56,7 @@ export function resolveScope({ reads }: ClusterStateRecord, { alerts, healthyRel
 }
 
 /** Finds the resources of alerts in the evidence. */
-export function locateAlerts(graph: Graph, { alerts = [], healthyReleases = [] }: Symptoms): Alerting {
+export function locateAlerts(graph: Graph, { alerts = [], earlier }: Symptoms): Alerting {
   const distinct = new Map(alerts.map(listReadings).map((readings) => [readings.map(toTargetKey).join(), readings]));
   const located = [...distinct.values()].flatMap((readings) => locateFirst(graph, readings) ?? []);
   const firing = alerts.filter(({ isResolved }) => !isResolved);
@@ -69,7 +68,7 @@ export function locateAlerts(graph: Graph, { alerts = [], healthyReleases = [] }
   );
   return {
     firing,
-    healthyReleases,
+    earlier,
     subjects,
     objects: [...new Set(subjects.flatMap(({ objects = [] }) => objects))],
   };

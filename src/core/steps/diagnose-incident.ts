@@ -65,7 +65,7 @@ async function prepareDiagnosis(
 
   const evidence = await loadSharedState(objects, input.clusterState);
   const queries = await loadAlertQueries(store, stored.value);
-  const { records, observed, healthyReleases, guardrails, suggested, omitted } = await diagnoseAlerts(
+  const { records, observed, earlierResults, guardrails, suggested, omitted } = await diagnoseAlerts(
     { store, settings },
     stored.value,
     evidence,
@@ -138,7 +138,7 @@ async function prepareDiagnosis(
         input: await storeDiagnosisInput(objects, {
           incident,
           alerts: observed,
-          healthyReleases,
+          ...earlierResults,
           guardrails,
           exhaustedFixes,
         }),

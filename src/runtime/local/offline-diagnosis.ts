@@ -275,11 +275,11 @@ async function readExport(
       '--namespace and --object cannot be used with an exported incident',
       'Remove them. Its alerts say what to examine.',
     );
-  const { evidence, alerts, healthyReleases, guardrails, exhaustedFixes, measuredFixes } =
+  const { evidence, alerts, openedAt, healthyReleases, recovery, guardrails, exhaustedFixes, measuredFixes } =
     await readIncidentSnapshot(file);
   return {
     clusterState: evidence,
-    symptoms: supplied ? { alerts: supplied } : { alerts, healthyReleases },
+    symptoms: supplied ? { alerts: supplied } : { alerts, earlier: { openedAt, healthyReleases, recovery } },
     guardrails,
     exhaustedFixes,
     verdicts: measuredFixes.map(replayVerdict),

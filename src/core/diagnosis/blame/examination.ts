@@ -1,7 +1,7 @@
 // Which components are searched for the changes behind a failure, and what else is known about that failure.
 
-import type { ReleaseRef } from '../../../contracts/changes/suspect.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import type { EarlierResults } from '../../../contracts/diagnosis/earlier-results.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import { isOfKind, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
@@ -35,7 +35,7 @@ import type { KnownCause } from './weigh.ts';
 
 /** What the alerts about a failure, and earlier looks at them, have shown. */
 interface AlertFacts {
-  healthyReleases?: readonly ReleaseRef[];
+  earlier?: EarlierResults | undefined;
   alertedAt?: Instant | undefined;
   /** When their signal was last normal. Logs and instances may no longer show that. */
   healthyUntil?: Instant | undefined;
@@ -104,7 +104,8 @@ export function examineResult(
 ): Examination | undefined {
   const { analysis, affected } = hypothesis;
   const { cluster } = graph;
-  const facts = alerting !== undefined && alerting.firing.length > 0 ? toAlertFacts(alerting) : {};
+  const facts =
+    alerting !== undefined && alerting.firing.length > 0 ? toAlertFacts(alerting) : { earlier: alerting?.earlier };
   const target = toTarget({ namespace: undefined, ...analysis.object });
   const found = findTarget({ cluster, target });
   // A ConfigMap has its effect through the workloads that read it, and a generator may have replaced it in a release.
@@ -217,7 +218,7 @@ const isSignOfFailure = (item: Observation): boolean =>
   item.type === 'log' ? item.age !== 'usual' : item.type === 'signal' || item.type === 'check';
 
 /** The earliest alert dates the failure. An alert starts only after its rule has been violated for a while. */
-function toAlertFacts({ firing, healthyReleases }: Alerting): AlertFacts {
+function toAlertFacts({ firing, earlier }: Alerting): AlertFacts {
   const results = firing.flatMap(({ query }) => query?.result ?? []);
   const starts = firing.flatMap(
     ({ startedAt, query: { result } = {} }) =>
@@ -226,7 +227,7 @@ function toAlertFacts({ firing, healthyReleases }: Alerting): AlertFacts {
   // `sort` puts undefined last.
   const [[alertedAt], [normalAt]] = [starts.sort(), results.map(findLastHealthyTime).sort()];
   return {
-    healthyReleases,
+    earlier,
     alertedAt,
     healthyUntil: normalAt && alertedAt && normalAt <= alertedAt ? normalAt : undefined,
   };

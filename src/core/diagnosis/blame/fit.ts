@@ -1,6 +1,8 @@
 // How well each release of some components fits a failure.
 
+import type { ReleaseRef } from '../../../contracts/changes/suspect.ts';
 import { isSameTarget, toTargetKey } from '../../evidence/format.ts';
+import type { ReleasedChange } from '../changes/release.ts';
 import type { Component } from '../graph/component.ts';
 import { isWorkload } from '../graph/workload.ts';
 import type { Candidate } from './candidate.ts';
@@ -40,7 +42,10 @@ export function fitReleases(examination: Examination): Fit[] {
     return component.releases
       .filter((change) => !isFixAttempt(change, examination))
       .flatMap((change) => {
-        const hasServed = served.has(change.release) || change.compareWithOnset(timeline.workedUntil) === 'served';
+        const hasServed =
+          served.has(change.release) ||
+          hasRecoveredWith(change, component, examination) ||
+          change.compareWithOnset(timeline.workedUntil) === 'served';
         const isAtOnset = timeline.possibleStarts.some((at) => change.compareWithOnset(at) === 'at-onset');
         return fitInTime({ examination, timeline, errorText, component, place, change, hasServed, isAtOnset }) ?? [];
       });
@@ -54,12 +59,25 @@ export function fitReleases(examination: Examination): Fit[] {
 }
 
 /** Lists the releases that an earlier diagnosis saw at work. */
-function listServedReleases(components: readonly Component[], { healthyReleases = [] }: Examination) {
+function listServedReleases(components: readonly Component[], { earlier }: Examination) {
   const served = components
     .flatMap(({ releases }) => releases)
-    .filter(({ object, at }) => healthyReleases.some((other) => other.at === at && isSameTarget(other.object, object)));
+    .filter((change) => isListed(change, earlier?.healthyReleases ?? []));
   return new Set(served.map(({ release }) => release));
 }
+
+/**
+ * Whether a component already ran with a change when its recovery was verified, which its log may no longer show. That
+ * does not clear a change that was blamed before, because a restart can hide its effect for a while.
+ */
+function hasRecoveredWith(change: ReleasedChange, { resource }: Component, { earlier }: Examination): boolean {
+  const recovery = earlier?.recovery;
+  if (change.loadedAt === undefined || recovery === undefined || isListed(change, recovery.blamed)) return false;
+  return change.loadedAt <= recovery.since && recovery.workloads.some((workload) => isSameTarget(workload, resource));
+}
+
+const isListed = ({ object, at }: ReleasedChange, releases: readonly ReleaseRef[]): boolean =>
+  releases.some((release) => release.at === at && isSameTarget(release.object, object));
 
 /** The change that fits best stands for its release. */
 function joinRelease(changes: readonly ChangeFit[]): Fit[] {

@@ -28,8 +28,11 @@ const spreadSeconds = 30;
  * Whether a change was an attempt to end the failure. Verification judges those, so they are never blamed. A fix that
  * went through Git, or only removed fields, does not name Mendgate as its author.
  */
-export const isFixAttempt = ({ by, at, isRevert }: ReleasedChange, { alertedAt }: Examination): boolean =>
-  isOwnManager(by) || (isRevert === true && alertedAt !== undefined && at > alertedAt);
+export function isFixAttempt({ by, at, isRevert }: ReleasedChange, { alertedAt, earlier }: Examination): boolean {
+  // The alerts that fire now may be younger than a fix for those that opened the incident.
+  const isResponse = [alertedAt, earlier?.openedAt].some((start) => start !== undefined && at > start);
+  return isOwnManager(by) || (isRevert === true && isResponse);
+}
 
 type Times = readonly (Instant | undefined)[];
 

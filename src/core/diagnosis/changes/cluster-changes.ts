@@ -38,7 +38,7 @@ import { type FieldContext, hasGrown, weighField } from './field-weight.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './grouping.ts';
 import type { FieldEffect, ReleasedChange } from './release.ts';
 import { reportRelease } from './report.ts';
-import { canActLate, compareWithOnset, findLoading, routingKinds } from './timing.ts';
+import { canActLate, compareWithOnset, findLoading, findLoadTime, routingKinds } from './timing.ts';
 
 /** Lists the recent changes that can affect an object. */
 export function listClusterChanges(cluster: ClusterState, dependent: Dependent): ReleasedChange[] {
@@ -70,6 +70,7 @@ function toReleasedChange(
     predecessors: workload?.stages.has('crash') ? compareWithOlderPods(cluster, difference, workload.view) : undefined,
     fields:
       type === 'updated' ? listFieldEffects(cluster, difference, dependent) : [toWholeObject(difference, dependent)],
+    loadedAt: workload && findLoadTime(difference, workload),
     findLoading: (onset) => findLoading(difference, workload, onset),
     compareWithOnset: (workedUntil) => compareWithOnset(cluster, difference, workload, workedUntil),
     report: (verdict) => reportRelease(cluster, { ...verdict, release, difference, resource, workload }),

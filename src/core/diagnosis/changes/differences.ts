@@ -30,6 +30,8 @@ export interface Difference
   hasWorked?: boolean;
   /** Set if it spans several revisions, none of which has served: when the last was made. */
   lastAt?: Instant;
+  /** Set if it includes later edits of its fields: when the last was made. */
+  editedAt?: Instant;
   /** The later commits that changed the same fields, oldest first. */
   laterCommits?: string[];
   /** For a deleted object, if the history has its creation. */
@@ -134,10 +136,11 @@ const provenSeconds = 600;
  */
 function joinEdits(edits: readonly Difference[], servingValues: ReadonlySet<unknown>): Difference[] {
   /** By a value that a field had: the edit that replaced it, extended to the present. */
-  const next = new Map<unknown, { field: FieldDiff } & Pick<Difference, 'at' | 'by'>>();
+  const next = new Map<unknown, { field: FieldDiff; editedAt: Instant } & Pick<Difference, 'at' | 'by'>>();
   const unproven = new Set<FieldDiff>();
   const joined = edits.toReversed().map((item) => {
     const laterAuthors = new Map(item.laterAuthors);
+    let editedAt = item.at;
     const fields = item.fields.map((field) => {
       const result = toValueKey(item, field, field.after);
       const later = servingValues.has(result) ? undefined : next.get(result);
@@ -147,10 +150,11 @@ function joinEdits(edits: readonly Difference[], servingValues: ReadonlySet<unkn
       if (isJoined && secondsBetween(item.at, later.at) <= provenSeconds) unproven.add(later.field);
       const by = isJoined ? later.by : item.by;
       if (by !== undefined && by !== item.by) laterAuthors.set(extended, by);
-      next.set(toValueKey(item, field, field.before), { field: extended, at: item.at, by });
+      if (isJoined && later.editedAt > editedAt) editedAt = later.editedAt;
+      next.set(toValueKey(item, field, field.before), { field: extended, at: item.at, by, editedAt });
       return extended;
     });
-    return { ...item, fields, laterAuthors };
+    return { ...item, fields, laterAuthors, ...(editedAt > item.at && { editedAt }) };
   });
   return joined.map((item) => ({ ...item, fields: item.fields.filter((field) => !unproven.has(field)) }));
 }

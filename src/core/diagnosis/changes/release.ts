@@ -27,6 +27,8 @@ export interface ReleasedChange extends Pick<Change, 'at' | 'notBefore' | 'by'> 
   isTraceable: boolean;
   /** Set if the instances with it crash: whether those without it `work` in the same surroundings, or `fail-alike`. */
   predecessors?: 'work' | 'fail-alike' | undefined;
+  /** Since when the oldest of the present instances has run with it, if that is known. */
+  loadedAt?: Instant | undefined;
   /** Says how it had taken effect when a failure began. It is undefined if it took effect later. */
   findLoading(onset: Instant): Loading | undefined;
   /**

@@ -78,6 +78,18 @@ function weighLoading(difference: Difference, workload: StagedWorkload, onset: I
   return { effectiveAt, weight: isUnread ? (type === 'deleted' ? 0.02 : 0.2) : 1 };
 }
 
+/**
+ * Returns when the oldest pod of a workload was created, if all of its pods have a change. Unlike the time at which a
+ * pod started, that survives a restart and a lost readiness.
+ */
+export function findLoadTime(difference: Difference, { view }: StagedWorkload): Instant | undefined {
+  const { at, notBefore = at, editedAt = notBefore } = difference;
+  // After a gap in the history, the change may be much younger than the pods.
+  if (view.olderPods.some(isReady) || secondsBetween(notBefore, at) > 2 * readIntervalSeconds) return undefined;
+  const [oldest] = view.pods.map(getCreationTime).sort();
+  return oldest && secondsBetween(editedAt, oldest) >= -clockSeconds ? oldest : undefined;
+}
+
 /** Source: the default of `terminationGracePeriodSeconds`. */
 const defaultGraceSeconds = 30;
 const reconnectSeconds = 10;

@@ -1,5 +1,4 @@
 import type { AlertQuery } from '../../../contracts/alerts/query.ts';
-import type { ReleaseRef } from '../../../contracts/changes/suspect.ts';
 import { NotSentError } from '../../../contracts/common/errors.ts';
 import type { stepWiring } from '../../../contracts/deployment/wiring.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
@@ -12,6 +11,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { loadEarlierResults } from './earlier-results.ts';
 import { addIncidentEvidence } from './incident-evidence.ts';
 import { readSharedState } from './shared-read.ts';
 
@@ -21,7 +21,6 @@ type CollectPorts = Pick<Ports, (typeof stepWiring)['collect-evidence'][number]>
 const maxFindings = 25;
 const maxAffected = 200;
 const maxGaps = 50;
-const maxHealthyReleases = 100;
 
 /**
  * Reads and stores an incident's evidence, and runs the queries of its alerts. It does not change the incident.
@@ -75,21 +74,11 @@ export async function diagnoseAlerts(
     query: queries.find((query) => query.alert === fingerprint),
     isResolved: resolvedAt !== undefined,
   }));
-  const healthyReleases = await loadHealthyReleases(store, incident);
-  const found = diagnose(evidence, { alerts: observed, healthyReleases });
+  const earlier = await loadEarlierResults(store, incident);
+  const found = diagnose(evidence, { alerts: observed, earlier });
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const omitted = found.findings.length - suggested.findings.length;
-  return { records, observed, healthyReleases, guardrails, suggested, omitted };
-}
-
-/** Lists the releases that the incident's earlier findings saw at work before the failure began. */
-async function loadHealthyReleases(store: Ports['store'], { tenant, id, diagnosis }: Incident): Promise<ReleaseRef[]> {
-  if (diagnosis === undefined) return [];
-  const findings = await loadItems(store, schemas.finding, incidentPartition(tenant, id), prefixes.finding);
-  const healthy = findings
-    .flatMap(({ value }) => value.analysis.suspects ?? [])
-    .flatMap(({ object, at, wasHealthyAfter }) => (wasHealthyAfter && at ? { object, at } : []));
-  return [...new Map(healthy.map((release) => [JSON.stringify(release), release])).values()].slice(-maxHealthyReleases);
+  return { records, observed, earlierResults: earlier, guardrails, suggested, omitted };
 }
 
 const truncate = (result: DiagnosisResult): DiagnosisResult => ({

@@ -4,6 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { loadOverview } from '../../../../src/core/incidents/details.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
@@ -66,6 +67,22 @@ test("users get redacted quotes without the readers' own data, and a channel get
     expect(text).not.toMatch(/hunter2|reader-data/);
   }
   expect(JSON.stringify(await loadOverview(store, await server.incident(), 'channel'))).not.toContain('quoted-line');
+});
+
+test('the diagnosis of a reopened incident knows which workloads had recovered, and since when', async () => {
+  const { server, incident, proposal, readDetails } = await recover();
+  const { checkedAt, settings } = (await readDetails()).verifications?.[proposal] ?? expect.unreachable();
+  const readRecovery = async () => JSON.parse(readExport(await exportIncident(server))).recovery;
+  expect(await readRecovery()).toBeUndefined();
+
+  await server.send('POST', `/api/v1/incidents/${incident}/commands`, { as: 'bob', body: { command: 'investigate' } });
+  await server.until('the end of the investigation', () => findEndedIncident(server));
+  expect(await readRecovery()).toEqual({
+    since: addSeconds(checkedAt, -settings.stabilityWindowSeconds),
+    blamed: [],
+    // Its caller was measured too.
+    workloads: ['cart', 'web'].map((name) => ({ kind: 'Deployment', namespace: 'shop', name })),
+  });
 });
 
 test('an export is judged again by its measurements, unless it has too many', async () => {

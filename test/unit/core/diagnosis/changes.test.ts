@@ -7,10 +7,10 @@ import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { formatOwnManager } from '../../../../src/contracts/changes/change.ts';
 import type { CommitRange } from '../../../../src/contracts/changes/commits.ts';
 import { changeCause, intendedAnnotation, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
-import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { EarlierResults } from '../../../../src/contracts/diagnosis/earlier-results.ts';
 import { formatWithDiff } from '../../../../src/contracts/diagnosis/evidence.ts';
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
@@ -64,7 +64,7 @@ interface Situation {
   reads?: RecordedQuery[];
   commits?: CommitRange[];
   alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
-  healthyReleases?: ReleaseRef[];
+  earlier?: EarlierResults;
   /** The kind by which the alert names `front`. */
   kind?: string;
 }
@@ -77,7 +77,7 @@ function investigate({
   commits = [],
   alert = { severity: 'critical' },
   kind = 'Service',
-  healthyReleases,
+  earlier,
 }: Situation) {
   const history: RecordedQuery = {
     query: { verb: 'signals', of: 'changes' },
@@ -85,7 +85,7 @@ function investigate({
   };
   const record = { ...cluster(objects, { reads: [...reads, history] }), commits };
   const alerts = [{ resource: { kind, namespace: 'shop', name: 'front' }, startedAt: at(300), ...alert }];
-  const result = suggestFixes(diagnose(record, { alerts, healthyReleases }), record, guardrails);
+  const result = suggestFixes(diagnose(record, { alerts, earlier }), record, guardrails);
   const [finding] = result.findings;
   const selected =
     finding &&
@@ -615,7 +615,49 @@ describe('a release', () => {
     const healthyReleases = investigate({ ...situation, reads: [frontErrors] }).finding?.analysis.suspects ?? [];
     const reads = [timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 100, 1]])];
     expect(investigate({ ...situation, reads }).fixes).toHaveLength(1);
-    expect(investigate({ ...situation, reads, healthyReleases }).fixes).toEqual([]);
+    expect(investigate({ ...situation, reads, earlier: { healthyReleases } }).fixes).toEqual([]);
+  });
+
+  describe('after a recovery', () => {
+    const front = find(silent, 'Deployment', 'front');
+    const prices = find(silent, 'Deployment', 'prices');
+    const release = updated(front, 610, oldImage);
+    /** The pods were created ten minutes ago, and their logs no longer show that they have served. */
+    const listFixes = (changes: Change[], recovery: Partial<EarlierResults['recovery']> = {}, failing = 'front') =>
+      investigate({
+        objects: silent,
+        changes,
+        reads: [timedLog(find(silent, 'Pod', failing), [['ERROR GET /orders/# 502', 100, 1]])],
+        earlier: {
+          healthyReleases: [],
+          recovery: { since: at(400), workloads: [front, prices].map(toTarget), blamed: [], ...recovery },
+        },
+      }).fixes;
+
+    it('is not one that the recovered pods ran with', () => {
+      expect(listFixes([release])).toEqual([]);
+    });
+
+    it.each<[string, Partial<EarlierResults['recovery']>]>([
+      ['whose pods were created later', { since: at(605) }],
+      ['whose pods were not measured', { workloads: [toTarget(prices)] }],
+      ['that was blamed before', { blamed: [{ object: toTarget(front), at: release.at }] }],
+    ])('can be one %s', (_, recovery) => {
+      expect(listFixes([release], recovery)).toHaveLength(1);
+    });
+
+    it('can be one that may have come after the pods, because the history has a gap', () => {
+      expect(listFixes([{ ...release, at: at(350), notBefore: at(700) }])).toHaveLength(1);
+    });
+
+    it('is not a setting that the pods have loaded, unless it was edited again', () => {
+      const edit = (seconds: number, before: string, after: string): Change => ({
+        ...poolChange(seconds),
+        diff: [{ path: ['data', 'POOL_SIZE'], before, after }],
+      });
+      expect(listFixes([edit(610, '10', '0')], {}, 'prices')).toEqual([]);
+      expect(listFixes([edit(610, '10', '5'), edit(320, '5', '0')], {}, 'prices')).toHaveLength(1);
+    });
   });
 
   it('is blamed for errors that come in bursts, although its pods answer in between', () => {
@@ -650,6 +692,16 @@ describe('a release', () => {
     expect(listFixes(revert)).toHaveLength(1);
     expect(listFixes({ ...revert, at: at(610), diff }, revert)).toEqual([]);
     expect(listFixes({ ...revert, at: at(610) }, { ...revert, at: at(250), diff }, revert)).toHaveLength(1);
+  });
+
+  it('is not a revert that was made during an earlier alert of the incident', () => {
+    const revert = updated(workload, 610, oldImage);
+    const diff = revert.diff?.map((field) => ({ ...field, before: field.after, after: field.before }));
+    const changes = [{ ...revert, at: at(900), diff }, revert];
+    const listFixes = (openedAt: number) =>
+      investigate({ ...broken, changes, earlier: { healthyReleases: [], openedAt: at(openedAt) } }).fixes;
+    expect(listFixes(800)).toEqual([]);
+    expect(listFixes(290)).toHaveLength(1);
   });
 
   it.each([

@@ -15,7 +15,6 @@ test('does not call a second problem of a reported object unrelated', () => {
   const other: Hypothesis = { analysis: { ...stuckRollout(), facts: { other: true } }, affected: [] };
   const { findings, unrelated } = rankHypotheses({ isInScope: () => true }, [linked, other], {
     firing: [],
-    healthyReleases: [],
     objects: [],
     subjects: [{ resource, isExplainedBy: ({ affected }) => affected.length > 0 }],
   });
