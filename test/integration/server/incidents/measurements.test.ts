@@ -69,15 +69,17 @@ test("users get redacted quotes without the readers' own data, and a channel get
   expect(JSON.stringify(await loadOverview(store, await server.incident(), 'channel'))).not.toContain('quoted-line');
 });
 
-test('the diagnosis of a reopened incident knows which workloads had recovered, and since when', async () => {
+test('the diagnosis of a reopened incident knows when it was opened, and which workloads had recovered', async () => {
   const { server, incident, proposal, readDetails } = await recover();
   const { checkedAt, settings } = (await readDetails()).verifications?.[proposal] ?? expect.unreachable();
-  const readRecovery = async () => JSON.parse(readExport(await exportIncident(server))).recovery;
-  expect(await readRecovery()).toBeUndefined();
+  const readInput = async () => JSON.parse(readExport(await exportIncident(server)));
+  expect((await readInput()).recovery).toBeUndefined();
 
   await server.send('POST', `/api/v1/incidents/${incident}/commands`, { as: 'bob', body: { command: 'investigate' } });
   await server.until('the end of the investigation', () => findEndedIncident(server));
-  expect(await readRecovery()).toEqual({
+  const { openedAt, recovery } = await readInput();
+  expect(openedAt).toBe((await server.incident()).openedAt);
+  expect(recovery).toEqual({
     since: addSeconds(checkedAt, -settings.stabilityWindowSeconds),
     blamed: [],
     // Its caller was measured too.

@@ -63,7 +63,7 @@ interface Situation {
   changes?: Change[];
   reads?: RecordedQuery[];
   commits?: CommitRange[];
-  alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
+  alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery; isResolved?: boolean };
   earlier?: EarlierResults;
   /** The kind by which the alert names `front`. */
   kind?: string;
@@ -694,12 +694,20 @@ describe('a release', () => {
     expect(listFixes({ ...revert, at: at(610) }, { ...revert, at: at(250), diff }, revert)).toHaveLength(1);
   });
 
-  it('is not a revert that was made during an earlier alert of the incident', () => {
+  it.each([
+    ['a later alert fires', false],
+    ['no alert fires', true],
+  ])('is not a revert that was made since the incident opened, if %s', (_, isResolved) => {
     const revert = updated(workload, 610, oldImage);
     const diff = revert.diff?.map((field) => ({ ...field, before: field.after, after: field.before }));
     const changes = [{ ...revert, at: at(900), diff }, revert];
     const listFixes = (openedAt: number) =>
-      investigate({ ...broken, changes, earlier: { healthyReleases: [], openedAt: at(openedAt) } }).fixes;
+      investigate({
+        ...broken,
+        changes,
+        alert: { severity: 'critical', isResolved },
+        earlier: { healthyReleases: [], openedAt: at(openedAt) },
+      }).fixes;
     expect(listFixes(800)).toEqual([]);
     expect(listFixes(290)).toHaveLength(1);
   });
