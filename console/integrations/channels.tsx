@@ -64,6 +64,7 @@ const eventLabels: Record<z.infer<typeof ChannelEvent>, string> = {
   approval_requested: 'A plan needs approval',
   review: 'A triage needs a review',
   auto_approved: 'A plan was approved automatically',
+  policy_overridden: 'A user runs a plan against the policy',
   action_required: 'A fix needs someone to act',
   rolled_back: 'A fix was rolled back',
   escalated: 'An incident was escalated',

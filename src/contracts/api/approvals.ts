@@ -114,6 +114,26 @@ export const DecisionResponse = z.strictObject({
 export type DecisionResponse = z.infer<typeof DecisionResponse>;
 nameSchema({ DecisionResponse }, 'The state of an approval request after a decision.');
 
+/** Says that the signed-in user will run the steps of a request, so that nobody else does. */
+export const TakeRequest = z.strictObject({
+  planHash: PlanHash,
+  /** The request's `objections`, as the user has read them. A request that has any cannot be taken without them. */
+  acknowledged: z.array(z.string().max(2000)).max(20).optional(),
+});
+export type TakeRequest = z.infer<typeof TakeRequest>;
+nameSchema({ TakeRequest }, 'A statement that the signed-in user will run the steps of a request.');
+
+/** "I ran it". It is a claim, so only measurements give the verdict. */
+export const ReportRequest = z.strictObject({
+  planHash: PlanHash,
+  /** What the commands printed. It is masked, and only its start and end are kept if it is long. */
+  output: z.string().max(100_000, 'must have at most 100,000 characters; paste the part that matters').optional(),
+  /** The token from an email. It must match the request, plan and user, and can be used once. */
+  link: ApprovalLinkToken.optional(),
+});
+export type ReportRequest = z.infer<typeof ReportRequest>;
+nameSchema({ ReportRequest }, 'A statement that the signed-in user has run the steps of a request.');
+
 /**
  * One decision for several plans of an incident. Each is listed with its hash, so that only reviewed plans are
  * affected.
@@ -329,6 +349,29 @@ export const decisionRoutes = defineRoutes('decisions', ['clock', 'store', 'secr
     isUrgent: true,
     body: DecisionRequest,
     idempotency: 'receipt',
+    response: DecisionResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'take-steps': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/take',
+    summary: 'Take the steps that a user has to run',
+    description:
+      'Shows teammates who will run the steps. If the policy objects to them, this acknowledges it, tells the other approvers, and reveals the commands.',
+    access: { role: 'approver', projectMembers: true },
+    isUrgent: true,
+    body: TakeRequest,
+    idempotency: 'inherent',
+    response: DecisionResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'report-steps': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/report',
+    summary: 'Report that you ran the steps',
+    description: 'Mendgate then checks the result. Only its measurements give the verdict.',
+    access: { role: 'approver', projectMembers: true },
+    isUrgent: true,
+    body: ReportRequest,
+    idempotency: 'inherent',
     response: DecisionResponse,
     errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },

@@ -9,7 +9,7 @@ import { CreateIncidentRequest } from './incidents.ts';
 
 /** What happens to a plan. `frozen` needs approval and cannot start before a freeze ends. */
 export const PolicyOutcome = PolicyDecision.pick({ band: true, matched: true, reason: true }).extend({
-  verdict: z.enum(['allow', 'needs_approval', 'frozen', 'refuse']),
+  verdict: z.enum(['allow', 'needs_approval', 'suggest', 'frozen', 'refuse']),
 });
 export type PolicyOutcome = z.infer<typeof PolicyOutcome>;
 nameSchema({ PolicyOutcome }, 'What a policy would do with a plan.');
@@ -18,6 +18,7 @@ nameSchema({ PolicyOutcome }, 'What a policy would do with a plan.');
 export const verdictLabels: Readonly<Record<PolicyOutcome['verdict'], string>> = {
   allow: 'Auto-approved',
   needs_approval: 'Needs approval',
+  suggest: 'Suggested',
   frozen: 'Frozen',
   refuse: 'Refused',
 };

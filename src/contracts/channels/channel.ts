@@ -34,6 +34,7 @@ const common = {
     'approval_requested',
     'review',
     'auto_approved',
+    'policy_overridden',
     'action_required',
     'rolled_back',
     'escalated',

@@ -7,6 +7,7 @@ export const IncidentEmailEvent = z.enum([
   'recovered',
   'closed',
   'auto_approved',
+  'policy_overridden',
   'action_required',
   'assigned',
   'review',

@@ -52,7 +52,7 @@ const catalog = {
   policy_decisions_total: {
     type: 'counter',
     help: 'Policy decisions on plans.',
-    dimensions: { verdict: ['allow', 'needs_approval', 'refuse'] },
+    dimensions: { verdict: ['allow', 'needs_approval', 'suggest', 'refuse'] },
     labels: ['band'],
   },
   remediations_total: {

@@ -86,6 +86,7 @@ type PlanStatus =
   | Exclude<Remediation['status'], 'ended'>
   | Remediation['outcome']
   | ApprovalStatus
+  | 'suggested'
   | 'mitigated'
   | 'symptoms_ended';
 
@@ -96,6 +97,8 @@ export const planLabels = {
   pending: label('approval needed', 'pending', 'An approver has to decide'),
   info_needed: label('question asked', 'pending', 'An approver is waiting for an answer'),
   approved: label('approved', 'success', 'The plan starts as soon as nothing blocks it'),
+  suggested: label('suggested', 'pending', 'A user has to run the plan'),
+  done: label('run by a user', 'success', 'A user has run the steps, and Mendgate checks the result'),
   running: label('running', 'in-progress', 'The fix is being applied'),
   verifying: label('verifying', 'in-progress', 'The fix was applied, and Mendgate is verifying recovery'),
   recovered: incidentLabels.recovered,

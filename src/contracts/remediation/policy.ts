@@ -145,8 +145,11 @@ export const PolicyDecision = z.strictObject({
   band: z.string(),
   flags: BandFlags,
   matched: z.string(),
-  verdict: z.enum(['allow', 'needs_approval', 'refuse']),
+  /** `suggest` means that a user runs the whole plan. */
+  verdict: z.enum(['allow', 'needs_approval', 'suggest', 'refuse']),
   reason: z.string(),
+  /** With `suggest`, a sentence for each rule that would keep Mendgate from running the plan on one user's word. */
+  objections: z.array(z.string()).min(1).exactOptional(),
   by: SettingRef,
   /** The version of the `autonomy` setting, if that determined the verdict. */
   autonomyVersion: z.int().exactOptional(),

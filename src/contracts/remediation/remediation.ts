@@ -10,6 +10,7 @@ import { PolicyDecision } from './policy.ts';
 import { StepOutput } from './step.ts';
 import { listSubmitters, Submitted } from './submission.ts';
 import { FollowUp, Schedule } from './timing.ts';
+import { Taker, UserReport, UserSteps } from './user-steps.ts';
 
 /** The final result of a remediation, or `pending` while it is in progress. */
 export const RemediationOutcome = z.enum([
@@ -133,6 +134,8 @@ export const Confirmation = z.strictObject({
   chatMessage: z.string().optional(),
   /** At a checkpoint, the command that runs next, with all values filled in. */
   command: z.string().optional(),
+  /** Set if the plan pauses for steps that a user runs. "I ran it" then takes the place of approving. */
+  userSteps: UserSteps.optional(),
   approved: ConfirmationChoice,
   rejected: ConfirmationChoice,
   /** Without an answer, nothing more may be changed. */
@@ -263,10 +266,14 @@ export const listAuthors = ({ submission, askedBy = [] }: Pick<Proposal, 'submis
   ...askedBy,
 ];
 
-/** The status of an approval request. `pending` and `info_needed` are open; the others are final. */
+/**
+ * The status of an approval request. `pending` and `info_needed` are open; the others are final. `done` means that a
+ * user has run its steps, which never authorizes Mendgate to run anything.
+ */
 export const ApprovalStatus = z.enum([
   'pending',
   'approved',
+  'done',
   'rejected',
   'info_needed',
   'expired',
@@ -282,7 +289,18 @@ nameSchema({ ApprovalStatus }, 'The status of an approval request.');
  */
 export const ApprovalRequest = z.strictObject({
   id: z.string(),
-  kind: z.enum(['plan_approval', 'confirmation']),
+  /** A `suggestion` asks a user to run the whole plan, and cannot be approved. */
+  kind: z.enum(['plan_approval', 'suggestion', 'confirmation']),
+  /** Set if it asks a user to run steps: those of a suggestion, or those at which a running plan has paused. */
+  userSteps: UserSteps.optional(),
+  /** What the policy has against the steps of a suggestion. A user acknowledges it to see their commands. */
+  objections: z.array(z.string()).min(1).optional(),
+  /** The users who have said that they will run the steps, in that order. */
+  takenBy: z.array(Taker).optional(),
+  /** Set with the status `done`, unless Mendgate saw the change before anybody reported it. */
+  report: UserReport.optional(),
+  /** Why Mendgate withdrew it, as a clause. */
+  withdrawnBecause: z.string().optional(),
   /** The question, if `kind` is `confirmation`. The plan has then already started. */
   confirmation: Confirmation.optional(),
   tenant: z.string(),

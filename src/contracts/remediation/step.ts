@@ -8,12 +8,15 @@ import { ConnectionInfo } from '../connectors/request.ts';
 import { PlannedPullRequest, RenderedEffect, SourceChange } from '../gitops/source.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
+import { Command } from './command.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The fields that every type of step has. */
 const StepBase = z.strictObject({
   /** What the step does, as an instruction: "Cordon node worker-1". */
   title: z.string(),
+  /** Set if a user runs the step, with their own credentials. `reason` completes "Mendgate does not run it, because". */
+  byUser: z.strictObject({ reason: z.string() }).optional(),
   /** The resource that the step acts on. It is locked unless the step is read-only. */
   ref: Resource,
   /**
@@ -162,6 +165,18 @@ export type RunbookPlanStep = z.infer<typeof RunbookPlanStep>;
 export const FinalStep = RunbookPlanStep.extend({ after: z.enum(['recovered', 'escalated']) });
 export type FinalStep = z.infer<typeof FinalStep>;
 
+/**
+ * A change or a read that no typed action can express. Its `source` says who wrote it, and `ref` is what it is about.
+ * Without a `command`, it stands for something that a user has done and described in the `title`.
+ */
+export const CommandStep = StepBase.extend({
+  type: z.literal('command'),
+  command: Command.optional(),
+  /** Only a user runs it. */
+  undo: Command.optional(),
+});
+export type CommandStep = z.infer<typeof CommandStep>;
+
 /** One step of a plan. `type` selects its executor. */
 export const PlanStep = z.discriminatedUnion('type', [
   PatchStep,
@@ -172,9 +187,23 @@ export const PlanStep = z.discriminatedUnion('type', [
   AwsStep,
   DockerStep,
   RunbookPlanStep,
+  CommandStep,
 ]);
 export type PlanStep = z.infer<typeof PlanStep>;
 nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
+
+/** Whether a user runs a step. */
+export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser !== undefined;
+
+/** Whether a user runs every step of a plan. It then needs no approval, because the user's credentials authorize it. */
+export const isSuggested = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
+  steps.length > 0 && steps.every(isUserStep);
+
+/** Leaves a step to a user. A step that is already a user's keeps its reason. */
+export const leaveToUser = <Step extends Pick<PlanStep, 'byUser'>>(step: Step, reason: string): Step => ({
+  ...step,
+  byUser: step.byUser ?? { reason },
+});
 
 /** Small values that a step records, such as the URL of a pull request. They are shown to users. */
 export const StepOutput = z.record(z.string(), Json);

@@ -100,8 +100,22 @@ export async function withdrawApprovalRequests(
   return writes.flat();
 }
 
+/** Builds the outbox write that resumes the workflow of a request. It is delivered until the workflow has read the result. */
+export async function queueCallback(store: Store, request: ApprovalRef, now: string): Promise<Write> {
+  const { tenant, incident, id: approvalRequest } = request;
+  const id = deriveCallbackId(approvalRequest);
+  const key = keys.outbox(tenant, incident, id);
+  const row: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest };
+  return upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), row);
+}
+
 /** Builds the writes that withdraw a proposal's open approval request and wake its workflow, which then ends. */
-export async function cancelApprovalRequest(store: Store, proposal: Proposal, now: string): Promise<Write[]> {
+export async function cancelApprovalRequest(
+  store: Store,
+  proposal: Proposal,
+  reason: string,
+  now: string,
+): Promise<Write[]> {
   const { tenant, incident } = proposal;
   const approvalRequest = deriveApprovalId(proposal.id);
   const stored = await loadItem(
@@ -110,12 +124,9 @@ export async function cancelApprovalRequest(store: Store, proposal: Proposal, no
     keys.approvalRequest(tenant, incident, approvalRequest),
   );
   if (stored?.value.status !== 'pending' && stored?.value.status !== 'info_needed') return [];
-  const id = deriveCallbackId(approvalRequest);
-  const key = keys.outbox(tenant, incident, id);
-  const callback: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest };
   return [
-    updateItem(schemas.approvalRequest, stored, { ...stored.value, status: 'withdrawn' }),
-    upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), callback),
+    updateItem(schemas.approvalRequest, stored, { ...stored.value, status: 'withdrawn', withdrawnBecause: reason }),
+    await queueCallback(store, stored.value, now),
     ...(await queueFollowUpEmails(store, stored.value, now, 'ended')),
   ];
 }

@@ -13,7 +13,6 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { OutboxRow } from '../../contracts/store/items.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -22,7 +21,7 @@ import { commit } from '../platform/store/commit.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
+import { checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { requireApprover } from './approvers.ts';
 import { assertCommentsSeen, cleanRemark } from './comments.ts';
@@ -30,9 +29,9 @@ import { applyDecision, assertReplaceable, selectAlternative } from './decisions
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
-import { queueFollowUpEmails } from './outbox.ts';
+import { queueCallback, queueFollowUpEmails } from './outbox.ts';
 import { isSingleApprover, waiveQuorum } from './quorum.ts';
-import { deriveCallbackId, formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
+import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
 import { assertCanStart } from './schedule.ts';
 import { countVotes } from './validity.ts';
 import { verifyIndependence, verifyVote } from './voters.ts';
@@ -118,17 +117,8 @@ export async function submitDecision(
     await assertCommentsSeen(store, approvalRequest.value, request);
     await assertCanStart({ store, settings }, proposal, request);
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
-    const callback: OutboxRow = {
-      kind: 'callback',
-      id: deriveCallbackId(approvalRequest.value.id),
-      tenant,
-      incident,
-      at: now,
-      approvalRequest: approvalRequest.value.id,
-    };
-    const outboxKey = keys.outbox(tenant, incident, callback.id);
     const status =
-      approvalRequest.value.kind === 'plan_approval' &&
+      approvalRequest.value.kind !== 'confirmation' &&
       (decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected')
         ? decided.approvalRequest.status
         : proposal.value.status;
@@ -155,9 +145,7 @@ export async function submitDecision(
         ...(status === proposal.value.status
           ? []
           : [updateItem(schemas.proposal, proposal, { ...proposal.value, status })]),
-        ...(ended
-          ? [upsertItem(schemas.outbox, outboxKey, await loadItem(store, schemas.outbox, outboxKey), callback)]
-          : []),
+        ...(ended ? [await queueCallback(store, approvalRequest.value, now)] : []),
         ...(ended ? await queueFollowUpEmails(store, approvalRequest.value, now, 'ended') : []),
         ...(request.link === undefined
           ? []
@@ -309,21 +297,12 @@ export async function submitReplacement(
     const review = { approvalRequest: approvalRequest.value, proposal, by: user.id, now };
     const { next, action, event, detail } =
       'params' in request ? await replaceWithEdit(store, review, request) : replaceWithAlternative(review, request);
-    const callback: OutboxRow = {
-      kind: 'callback',
-      id: deriveCallbackId(next.id),
-      tenant,
-      incident,
-      at: now,
-      approvalRequest: next.id,
-    };
-    const outboxKey = keys.outbox(tenant, incident, callback.id);
     return {
       output: { approvalRequest: formatApprovalName(next), action, by: user.id },
       writes: [
         checkUnchanged(storedUser),
         updateItem(schemas.approvalRequest, approvalRequest, next),
-        upsertItem(schemas.outbox, outboxKey, await loadItem(store, schemas.outbox, outboxKey), callback),
+        await queueCallback(store, approvalRequest.value, now),
         ...(await queueFollowUpEmails(store, approvalRequest.value, now, 'ended')),
       ],
       log: [

@@ -20,6 +20,7 @@ const methods: Record<PlanStep['type'], DryRunMethod> = {
   'aws.change': 'aws',
   'docker.change': 'docker',
   'runbook.step': 'runbook',
+  command: 'runbook',
 };
 
 /**

@@ -122,7 +122,7 @@ export async function buildCancellation(
         endedAt: origin.at,
       }),
       updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'withdrawn' }),
-      ...(await cancelApprovalRequest(store, proposal.value, origin.at)),
+      ...(await cancelApprovalRequest(store, proposal.value, reason, origin.at)),
     );
     log.push(buildEntry(origin, 'plan_withdrawn', proposal.value.id, { message: reason }));
   }

@@ -114,7 +114,7 @@ function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition
   };
 }
 
-const strictness = { refuse: 2, needs_approval: 1, allow: 0 } as const;
+const strictness = { refuse: 3, suggest: 2, needs_approval: 1, allow: 0 } as const;
 
 /** Returns the more restrictive decision, comparing verdicts and then flags. Returns `a` on a tie. */
 export function pickStricterDecision(a: PolicyDecision, b: PolicyDecision): PolicyDecision {

@@ -69,7 +69,12 @@ export interface DecisionInput {
 /** One stage of a decision. It never receives a refusal. */
 export type Stage = (decision: PolicyDecision, rules: ApprovalRules, input: DecisionInput) => PolicyDecision;
 
-const openings = { allow: 'Auto-approved', needs_approval: 'Approval is required', refuse: 'Refused' };
+const openings = {
+  allow: 'Auto-approved',
+  needs_approval: 'Approval is required',
+  suggest: 'A user runs the plan',
+  refuse: 'Refused',
+};
 
 /** Returns a verdict with its reason. `why` completes "because". */
 export const conclude = (verdict: PolicyDecision['verdict'], why: string) => ({

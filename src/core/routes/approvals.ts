@@ -7,6 +7,7 @@ import { readApprovalQueue } from '../approvals/queue.ts';
 import { loadRoster } from '../approvals/quorum.ts';
 import { formatApprovalName, getApprovalRequest } from '../approvals/requests.ts';
 import { submitBatchDecision, submitDecision, submitReplacement } from '../approvals/submit.ts';
+import { reportSteps, takeSteps } from '../approvals/user-steps.ts';
 import { loadApprovalDetails } from '../incidents/approval-details.ts';
 import { assertProjects } from '../platform/access/tenancy/projects.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -71,6 +72,12 @@ export const decisionHandlers = defineHandlers('decisions', {
     };
     return ok(await submitDecision(ports, { ...input, key: headers['idempotency-key'] }));
   },
+  'take-steps': async (ports, { user, params, body }) =>
+    ok(await takeSteps(ports, { user, name: params.approvalRequest, request: body })),
+
+  'report-steps': async (ports, { user, params, body }) =>
+    ok(await reportSteps(ports, { user, name: params.approvalRequest, request: body })),
+
   'submit-batch-decision': async (ports, { user, params, body }) => {
     const input = { user, request: body };
     return ok(await submitBatchDecision(ports, { ...input, incident: params.incident }));

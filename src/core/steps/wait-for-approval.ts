@@ -1,18 +1,17 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import type { OutboxRow } from '../../contracts/store/items.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
-import { queueApprovalEmails, queueFollowUpEmails } from '../approvals/outbox.ts';
+import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { findOnlyApprover } from '../approvals/quorum.ts';
-import { deriveCallbackId, deriveShortCode, isOpen } from '../approvals/requests.ts';
+import { deriveShortCode, isOpen } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
+import { checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Used if the policy step did not set an approval timeout. */
@@ -126,21 +125,8 @@ export const waitForApproval = defineStep({
         };
       return {
         output: { approvalRequest: id },
-        writes: [tokenUpdate, await requeueCallback(store, tenant, incident, id, now)],
+        writes: [tokenUpdate, await queueCallback(store, existing.value, now)],
       };
     });
   },
 });
-
-async function requeueCallback(
-  store: Parameters<typeof loadItem>[0],
-  tenant: string,
-  incident: string,
-  approvalRequest: string,
-  now: string,
-) {
-  const id = deriveCallbackId(approvalRequest);
-  const row: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest };
-  const key = keys.outbox(tenant, incident, id);
-  return upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), row);
-}

@@ -90,6 +90,7 @@ const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
     scenario: 'demo-leak',
     paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
   },
+  suggestion: { paging: { wrapPorts: editSteps(toCommit) } },
   manual_step: { paging: { wrapPorts: editSteps(toCommit) } },
 };
 const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({

@@ -1,5 +1,6 @@
 import type { PlanStep } from '../../../contracts/remediation/step.ts';
 import { awsExecutor } from './aws.ts';
+import { commandExecutor } from './command.ts';
 import { dockerExecutor } from './docker.ts';
 import type { Executor } from './executor.ts';
 import { gitExecutor } from './git.ts';
@@ -17,6 +18,7 @@ const executors: { [S in PlanStep as S['type']]: Executor<S> } = {
   'kubernetes.evict': evictExecutor,
   'docker.change': dockerExecutor,
   'aws.change': awsExecutor,
+  command: commandExecutor,
 };
 
 /** Returns the executor for a step's type. */

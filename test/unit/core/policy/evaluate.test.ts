@@ -176,7 +176,7 @@ describe('for any policy and any facts', () => {
   });
 
   test('pickStricterDecision never returns the more permissive decision', () => {
-    const rank = { allow: 0, needs_approval: 1, refuse: 2 };
+    const rank = { allow: 0, needs_approval: 1, suggest: 2, refuse: 3 };
     fc.assert(
       fc.property(arbitraryPolicy, arbitraryPolicy, arbitraryFacts, (first, second, input) => {
         const a = evaluatePolicy(first, input, by);

@@ -82,6 +82,7 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
         ? toEdits(compareSides([{ ...direct.change, path: ['spec', 'resources', 'limits', 'memory'] }]))
         : [toEffect('restart')];
     case 'runbook.step':
+    case 'command':
       return direct.effect === 'read_only' ? [] : [toEffect('opaque')];
   }
 });

@@ -94,6 +94,8 @@ function describeStatus(remediation: Remediation, request: ApprovalRequest | und
   const { status, outcome } = remediation;
   if (status !== 'planning' && status !== 'waiting')
     return { status: status === 'ended' ? outcome : status, label: getPlanLabel(remediation).name };
-  if (request === undefined || request.status === 'superseded') return {};
+  if (request === undefined || request.status === 'superseded' || request.status === 'done') return {};
+  if (request.kind === 'suggestion' && request.status === 'pending')
+    return { status: request.status, label: planLabels.suggested.name };
   return { status: request.status, label: planLabels[request.status].name };
 }

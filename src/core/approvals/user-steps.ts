@@ -1,0 +1,185 @@
+// What a user can say about the steps that a request asks them to run: that they take them, and that they ran them.
+import type { DecisionResponse, ReportRequest, TakeRequest } from '../../contracts/api/approvals.ts';
+import type { Principal } from '../../contracts/auth/principal.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { truncateMiddle } from '../../contracts/common/text.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { listUnacknowledged, type UserReport } from '../../contracts/remediation/user-steps.ts';
+import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
+import { requireApprover } from './approvers.ts';
+import { cleanRemark } from './comments.ts';
+import { assertDecidable } from './decisions.ts';
+import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
+import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
+import { queueCallback, queueFollowUpEmails } from './outbox.ts';
+import { formatApprovalName, getApprovalRequest, requireProposal } from './requests.ts';
+
+type Submission<Request> = { user: Principal; name: string; request: Request };
+
+/** Leaves room for the output in the stored request, and in a model's input. */
+const maxOutputLength = 8000;
+/** Keeps the request within the size limit of a stored item. */
+const maxTakers = 20;
+
+/**
+ * Records that a user will run the steps of a request. If the policy objects to them, the user must acknowledge each
+ * objection, and the other approvers are told. Taking the steps again changes nothing.
+ *
+ * @throws MendgateError `PreconditionFailed` if an objection is not acknowledged.
+ * @see assertDecidable for the other errors.
+ */
+export async function takeSteps(
+  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  { user, name, request }: Submission<TakeRequest>,
+): Promise<DecisionResponse> {
+  const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  return commit<DecisionResponse>(store, { tenant, incident }, async () => {
+    const now = clock.now();
+    const { approver, stored, proposal } = await loadUserSteps(store, user, name);
+    assertDecidable({ approvalRequest: stored.value, proposal, planHash: request.planHash, now });
+    const { id, objections = [], takenBy = [] } = stored.value;
+    const output = toResponse(stored.value, user);
+    const pending = listUnacknowledged(stored.value, user.id);
+    if (pending.length === 0 && takenBy.some(({ by }) => by === user.id)) return { output };
+    const unseen = pending.filter((objection) => !request.acknowledged?.includes(objection));
+    if (unseen.length > 0)
+      throw new MendgateError(
+        'PreconditionFailed',
+        `the policy objects to this plan. ${unseen.join(' ')}`,
+        'To run it anyway, acknowledge this. The other approvers are told.',
+        { reason: 'objection' },
+      );
+
+    const others = takenBy.filter(({ by }) => by !== user.id).slice(1 - maxTakers);
+    const next = { ...stored.value, takenBy: [...others, { by: user.id, at: now, acknowledged: objections }] };
+    const notice = queueAnnouncement({ tenant, id: incident }, `${id} ${stored.rev}`, {
+      at: now,
+      event: 'policy_overridden',
+      message: `${user.id} will run "${proposal.plan.title}", although the policy objects. ${pending.join(' ')}`,
+      audience: 'approvers',
+      except: user.id,
+    });
+    return {
+      output,
+      writes: [
+        checkUnchanged(approver),
+        updateItem(schemas.approvalRequest, stored, next),
+        ...(pending.length > 0 ? [notice] : []),
+      ],
+      log: [
+        {
+          at: now,
+          actor: { kind: 'user', id: user.id },
+          event: 'steps_taken',
+          subject: id,
+          detail: { proposal: proposal.id, planHash: request.planHash, acknowledged: pending },
+        },
+      ],
+    };
+  });
+}
+
+/**
+ * Records a user's claim to have run the steps of a request, and resumes the workflow, which checks the result. It
+ * takes effect once: a repeated report, or one of steps that Mendgate has already seen, changes nothing.
+ *
+ * @see assertDecidable for the errors.
+ */
+export async function reportSteps(
+  { store, clock, secrets }: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  { user, name, request }: Submission<ReportRequest>,
+): Promise<DecisionResponse> {
+  const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
+  // The output is masked before it is shortened, because a cut could hide what a secret is recognized by.
+  const printed = truncateMiddle(cleanRemark(request.output ?? '').trim(), maxOutputLength);
+  return commit<DecisionResponse>(store, { tenant, incident }, async () => {
+    const now = clock.now();
+    const { approver, stored, proposal } = await loadUserSteps(store, user, name);
+    const { id, status, planHash, report: earlier } = stored.value;
+    if (status === 'done' && planHash === request.planHash) {
+      if (earlier === undefined || earlier.by === user.id) return { output: toResponse(stored.value, user) };
+      throw new MendgateError(
+        'Conflict',
+        `${earlier.by} has already reported running these steps`,
+        'If you ran them too, say so in a comment on the incident.',
+        { approvalStatus: status },
+      );
+    }
+    assertDecidable({ approvalRequest: stored.value, proposal, planHash: request.planHash, now });
+
+    const report: UserReport = { by: user.id, at: now, ...(printed && { output: printed }) };
+    const next: ApprovalRequest = { ...stored.value, status: 'done', report };
+    const link = request.link === undefined ? undefined : parseApprovalLink(request.link, signingKeys, now);
+    return {
+      output: toResponse(next, user),
+      writes: [
+        checkUnchanged(approver),
+        updateItem(schemas.approvalRequest, stored, next),
+        ...(await markAsRunning(store, next)),
+        await queueCallback(store, next, now),
+        ...(await queueFollowUpEmails(store, next, now, 'ended')),
+        ...(link ? [await useLink(store, link, stored.value, user, now)] : []),
+      ],
+      log: [
+        {
+          at: now,
+          actor: { kind: 'user', id: user.id },
+          event: 'steps_reported',
+          subject: id,
+          detail: {
+            proposal: proposal.id,
+            planHash,
+            hasOutput: printed !== '',
+            unacknowledged: listUnacknowledged(stored.value, user.id),
+          },
+        },
+      ],
+    };
+  });
+}
+
+/** @throws MendgateError `Forbidden` if the user may not act on the plan, or `Conflict` if no step is theirs to run. */
+async function loadUserSteps(store: Store, user: Principal, name: string) {
+  const approver = await requireApprover(store, user);
+  const stored = await getApprovalRequest(store, user.tenant, name);
+  await assertCoversPlan(store, approver.value, stored.value);
+  if (stored.value.userSteps === undefined)
+    throw new MendgateError('Conflict', 'this request has no step for a user to run', 'Approve it or reject it.');
+  return { approver, stored, proposal: (await requireProposal(store, stored.value)).value };
+}
+
+/** A plan that a user has run must not be withdrawn or replaced before the workflow has recorded that. */
+async function markAsRunning(store: Store, { kind, tenant, incident, remediation: id }: ApprovalRequest) {
+  if (kind !== 'suggestion') return [];
+  const stored = await requireItem(store, schemas.remediation, keys.remediation(tenant, incident, id), 'remediation');
+  return [updateItem(schemas.remediation, stored, { ...stored.value, status: 'running', reason: 'run by a user' })];
+}
+
+async function useLink(
+  store: Store,
+  link: ReturnType<typeof parseApprovalLink>,
+  approvalRequest: ApprovalRequest,
+  user: Principal,
+  now: Instant,
+): Promise<Write> {
+  const notification = await loadItem(store, schemas.notification, getNotificationKey(approvalRequest, user.id));
+  validateApprovalLink(link, { approvalRequest, user, notification: notification?.value });
+  return buildNotificationUpdate(approvalRequest, user.id, notification, { usedAt: now });
+}
+
+const toResponse = (request: ApprovalRequest, user: Principal): DecisionResponse => ({
+  approvalRequest: formatApprovalName(request),
+  status: request.status,
+  approvals: request.approvals.length,
+  requiredApprovals: request.requiredApprovals,
+  by: user.id,
+});
