@@ -93,9 +93,26 @@ export const capitalize = (text: string): string => text.charAt(0).toUpperCase()
 export const toSentence = (text: string): string =>
   addPeriod(text.replace(/^[a-z](?=[a-z]*(?:[,:]? |$))/, (letter) => letter.toUpperCase()));
 
-/** Quotes a value as a single POSIX shell word. */
-export const quoteShellWord = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+/** Matches the characters that a terminal or browser would hide, or that would break or reorder a line. */
+export const hiddenCharacters: RegExp = /((?:(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])+)/gu;
+
+/** Quotes a value as one word for bash and zsh. The result is a single line in which every character is visible. */
+export function quoteShellWord(word: string): string {
+  // In zsh, a word that starts with `=` stands for the path of a program.
+  if (/^(?!=)[\w@%+=:,./-]+$/.test(word)) return word;
+  const parts = word.split(hiddenCharacters).map((part, index) => (index % 2 ? escapeBytes(part) : quoteVisible(part)));
+  return parts.join('') || "''";
+}
+
+function quoteVisible(text: string): string {
+  if (text === '') return '';
+  return text.includes("'") && !/["$`\\!]/.test(text) ? `"${text}"` : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+function escapeBytes(text: string): string {
+  const bytes = [...new TextEncoder().encode(text)];
+  return `$'${bytes.map((byte) => (byte === 10 ? '\\n' : `\\x${byte.toString(16).padStart(2, '0')}`)).join('')}'`;
+}
 
 /** Escapes a value, so that a regular expression matches it literally. */
 export const escapeRegExp = (value: unknown): string => String(value).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');

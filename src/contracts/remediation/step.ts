@@ -101,8 +101,10 @@ export const GitStep = StepBase.extend({
   restart: PatchStep.optional(),
   /** What the edit of the pull request, or the suggested one, changes in the rendering besides the planned fields. */
   effects: z.array(RenderedEffect).optional(),
-  /** Without one, a human commits the plan's patch. */
+  /** Without one, a user commits `patch`. */
   pullRequest: PlannedPullRequest.optional(),
+  /** The change as a strategic merge patch or a manifest, in YAML. Secret values are masked. */
+  patch: z.string().optional(),
 });
 export type GitStep = z.infer<typeof GitStep>;
 

@@ -1,0 +1,34 @@
+import { hasRollback, type PlanStep } from '../remediation/step.ts';
+import { renderKubernetesStep } from './kubernetes.ts';
+import type { CommandLocation } from './location.ts';
+import { renderProgram } from './programs.ts';
+
+/**
+ * Renders what a user pastes into bash or zsh to run a step or to undo it. It can have several lines.
+ *
+ * @returns Undefined if the step has no command, or no undo.
+ */
+export function renderCommand(
+  step: PlanStep,
+  direction: 'forward' | 'rollback',
+  location: CommandLocation,
+): string | undefined {
+  if (step.type === 'command') {
+    const command = direction === 'forward' ? step.command : step.undo;
+    return command && renderProgram(command, step.ref, location);
+  }
+  if (direction === 'rollback' && !hasRollback(step)) return undefined;
+  switch (step.type) {
+    case 'aws.change':
+    case 'docker.change':
+    case 'git.change':
+    case 'runbook.step':
+      return undefined;
+    default:
+      return renderKubernetesStep(step, direction, location);
+  }
+}
+
+/** Returns the YAML that a user commits for a Git step without a pull request. It is not a command. */
+export const getPatchToCommit = (step: PlanStep): string | undefined =>
+  step.type === 'git.change' && step.pullRequest === undefined ? step.patch : undefined;
