@@ -16,7 +16,6 @@ import { LazyDetails, Section } from '../components/section.tsx';
 import { useNowInstant } from '../components/time.tsx';
 import { Message } from '../components/untrusted-text.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
-import { ManualSteps } from '../llm/reasoning.tsx';
 import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { GeneratePlanButton } from '../review/incident-cards.tsx';
@@ -86,18 +85,17 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
 }
 
 function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): ReactNode {
-  const { title, note, proposal, advisedFor, record } = fix;
+  const { title, note, proposal, isFromLlm, record } = fix;
   return (
     <div>
       <strong>
         <Message text={title} maxLength={1000} />
       </strong>{' '}
-      {(advisedFor || proposal?.plan.origin === 'llm') && <LlmLabel />}
+      {(isFromLlm || proposal?.plan.origin === 'llm') && <LlmLabel />}
       <Box color="text-body-secondary">
         {note && <Message text={note} maxLength={2000} />} {record && <TrackRecord record={record} />}
       </Box>
       {proposal && <PlanItem proposal={proposal} details={details} />}
-      {advisedFor && <LazyDetails title="All steps">{() => <ManualSteps finding={advisedFor} />}</LazyDetails>}
     </div>
   );
 }

@@ -4,16 +4,14 @@ import ColumnLayout from '@cloudscape-design/components/column-layout';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import { type Finding, listJudgedCommands } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
 import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/llm/reasoning.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
-import { Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
-import { formatDuration, pluralize } from '../view-models/format.ts';
+import { Message, Paragraph } from '../components/untrusted-text.tsx';
+import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Explains what an LLM would add. Renders nothing if one is configured. */
@@ -98,27 +96,6 @@ export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode =
     </SpaceBetween>
   </Section>
 );
-
-/** Shows the manual steps that a model suggested for a finding, if any. */
-export const ManualSteps = ({ finding: { resolution, ruledOut = [] } }: { finding: Finding }): ReactNode =>
-  resolution && (
-    <SpaceBetween size="s">
-      <Alert type="warning">
-        These steps are the {opinionLabel}. Mendgate has not verified them and does not run them. Text in logs or
-        documents can mislead a model, so check each command before you use it.
-      </Alert>
-      <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
-      <StepList title="Steps" steps={resolution.steps} />
-      {listJudgedCommands(resolution).map(({ command, verdict }) => (
-        <div key={command}>
-          <Box variant="small">{verdict}</Box>
-          <TextBlock text={command} label="Suggested command" />
-        </div>
-      ))}
-      <StepList title="Rollback" steps={resolution.rollbackSteps} />
-      <StepList title="Considered unlikely (not checked)" steps={ruledOut} />
-    </SpaceBetween>
-  );
 
 const StepList = ({ title, steps }: { title: string; steps: readonly string[] }): ReactNode =>
   steps.length > 0 && (

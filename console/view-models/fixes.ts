@@ -2,7 +2,7 @@ import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { FieldDiff } from '../../src/contracts/changes/change.ts';
 import { revertActionIds } from '../../src/contracts/changes/revert.ts';
-import type { Finding, SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
+import type { SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
 import { getStatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
@@ -23,8 +23,8 @@ export interface Fix {
   proposal?: Proposal;
   /** How to get a plan for it: as an alternative of the request that it replaces, or by the ID of a control. */
   offer?: { id: string; replaces?: ApprovalDetails };
-  /** The finding for which an LLM wrote these manual steps. */
-  advisedFor?: Finding;
+  /** Set if it is the advice of an LLM. */
+  isFromLlm?: boolean;
   /** How its action has worked in earlier incidents. */
   record?: Solution | undefined;
 }
@@ -116,10 +116,7 @@ function listAdvice({ incident }: IncidentDetails): Fix[] {
   );
   const note = 'This is a manual fix.';
   return [
-    ...findings.flatMap((finding) => {
-      const [title] = finding.resolution?.steps ?? [];
-      return title === undefined ? [] : { title, note, advisedFor: finding };
-    }),
+    ...findings.flatMap(({ advice }) => (advice === undefined ? [] : { title: advice, note, isFromLlm: true })),
     ...manual.map(({ id, message }) => ({ title: message ?? nameAction(id), note, action: id })),
   ];
 }

@@ -1,12 +1,7 @@
 import { listDiffLines } from '../../contracts/changes/report.ts';
 import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import {
-  describeMergedRules,
-  type Finding,
-  listJudgedCommands,
-  type SuggestedAction,
-} from '../../contracts/diagnosis/diagnosis.ts';
+import { describeMergedRules, type Finding, type SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { describeGap } from '../../contracts/diagnosis/gaps.ts';
@@ -60,7 +55,11 @@ export const listDetailBlocks = (finding: Finding, next: string, options: Format
   ...listLogStoreBlocks(finding, options),
   ...toBlocks('Ruled out', finding.ruledOut ?? [], options),
   ...toBlocks('Options', describeOtherFixes(finding, next), options),
-  ...listResolutionBlocks(finding, options),
+  ...toBlocks(
+    'Advice',
+    finding.advice && !next.includes(finding.advice) ? [`${opinionLabel}: ${finding.advice}`] : [],
+    options,
+  ),
   ...toBlocks('Cause ID', [finding.cause.id], options),
 ];
 
@@ -145,18 +144,6 @@ export const listExplanationBlocks = ({ explanation = [] }: Finding, options: Fo
       options,
     ),
   );
-
-function listResolutionBlocks({ resolution }: Finding, options: FormatOptions): Block[] {
-  if (resolution === undefined) return [];
-  const { steps, rollbackSteps, estimatedMinutes } = resolution;
-  const heading = `${opinionLabel}, not verified (about ${estimatedMinutes} min):`;
-  const commands = listJudgedCommands(resolution).flatMap(({ command, verdict }) => [`# ${verdict}`, command]);
-  return [
-    ...toBlocks('Manual', [heading, ...steps.map((step, index) => `${index + 1}. ${step}`)], options),
-    ...toBlocks('', commands, withoutWrapping(options)),
-    ...toBlocks('Rollback', rollbackSteps, options),
-  ];
-}
 
 function describeOtherFixes({ actions, object }: Finding, next: string): string[] {
   // The revert of a release and that of its faulty part can have the same title.

@@ -113,9 +113,3 @@ export const GuardResult = z.strictObject({
   reason: z.string(),
 });
 export type GuardResult = z.infer<typeof GuardResult>;
-
-const verdictLabels = { allow: 'read-only', review: 'needs review', refuse: 'refused' };
-
-/** Formats a verdict for display next to its command. */
-export const formatVerdict = ({ verdict }: Pick<GuardResult, 'verdict'>): string =>
-  `command guard: ${verdictLabels[verdict]}`;

@@ -3,7 +3,6 @@ import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { formatVerdict } from '../config/guard.ts';
 import { ActionCall, Opinion, Origin, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
 import { CitedLine, EvidenceLine, FailedRead, LogStore } from './evidence.ts';
@@ -29,25 +28,6 @@ export const SuggestedAction = z.strictObject({
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
 nameSchema({ SuggestedAction }, 'A suggested fix, either executable after approval or manual.');
-
-const resolutionLine = z.string().max(400);
-/** An LLM's advice on a finding. It is not verified, and Mendgate never runs the commands. */
-export const Resolution = z.strictObject({
-  steps: z.array(resolutionLine).min(1).max(20),
-  estimatedMinutes: z.int().min(1).max(1440),
-  /** The commands that the command guard knows to be read-only. */
-  commands: z.array(resolutionLine).max(10),
-  /** The commands that the command guard neither allows nor refuses. */
-  commandsToReview: z.array(resolutionLine).max(10).optional(),
-  rollbackSteps: z.array(resolutionLine).max(10),
-});
-export type Resolution = z.infer<typeof Resolution>;
-
-/** Lists the commands of a resolution, each with the verdict to show beside it. */
-export const listJudgedCommands = ({ commands, commandsToReview = [] }: Resolution) => [
-  ...commands.map((command) => ({ command, verdict: formatVerdict({ verdict: 'allow' }) })),
-  ...commandsToReview.map((command) => ({ command, verdict: formatVerdict({ verdict: 'review' }) })),
-];
 
 /** Evidence about a pod also names that pod, the container if there is one, and the time of collection. */
 const FindingEvidence = EvidenceLine.extend({
@@ -81,7 +61,8 @@ const SeparateFinding = z.strictObject({
   otherFaults: z.array(z.string()).optional(),
   /** In order of preference. */
   actions: z.array(SuggestedAction),
-  resolution: Resolution.optional(),
+  /** What an LLM advises besides its plan, such as whom to ask. It is not verified, and has no command. */
+  advice: z.string().optional(),
   /** The explanations that an LLM considered and rejected, each with its reason. */
   ruledOut: z.array(z.string()).optional(),
   /** Why it has its rank and confidence, and why each recent change was or was not blamed. Present only on request. */

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
-import { Resolution } from '../diagnosis/diagnosis.ts';
 import { maxSequenceLength } from '../remediation/sequence.ts';
 
 // Replies use null instead of optional fields, because strict structured output requires every field.
@@ -47,7 +46,7 @@ export const ProposedFinding = z.strictObject({
   ruledOut: z.array(z.string().min(1).max(300)).max(4),
   plan: ProposedPlan,
   objections: z.array(z.strictObject({ candidate: z.string().max(100), reason: z.string().min(1).max(400) })).max(10),
-  resolution: Resolution,
+  advice: z.string().max(600).nullable().describe('What no step can do, in words. Never a command'),
 });
 export type ProposedFinding = z.infer<typeof ProposedFinding>;
 

@@ -1,15 +1,12 @@
-// A user may copy any command that a model writes, so the command guard judges the `commands` of a reply and the code in
-// its prose. Only `commands` get a verdict, as data. Code in prose is either withheld or stays the model's opinion.
+// A user may copy any command that a model writes, so the command guard judges the code in its prose. That code is either
+// withheld or stays the model's opinion. The commands of a plan are data, and are judged when the plan is checked.
 
 import { mapChildren } from '../../contracts/common/json.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { GuardResult } from '../../contracts/config/guard.ts';
 import type { LlmTask } from '../../contracts/llm/call.ts';
-import { asRecord } from '../evidence/state/parse.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { allowed, pickStrictest, refuse, review } from '../policy/command-guard/verdict.ts';
-import { relabelVerdicts } from './forged-verdicts.ts';
 import { type Code, replaceCode } from './markdown-code.ts';
 import { isCitedCode, isConfiguredCode } from './quoted-code.ts';
 import { type Configuration, hasUnknownName, markUnknownNames, quotedMark, toConfiguration } from './unknown-names.ts';
@@ -68,10 +65,10 @@ const isNameOrValue = (code: string): boolean => wordOrSetting.test(code) && !sh
 const innerSpace = /(?<=\S)(?:[^\S\n]|[^\P{C}\n])+/gu;
 
 /** Gives a text the form in which it will be shown, so that the guard judges exactly that. */
-const normalizeProse = (text: string): string => relabelVerdicts(text.replace(innerSpace, ' '));
+const normalizeProse = (text: string): string => text.replace(innerSpace, ' ');
 
-/** Removes the code from a message of Mendgate that repeats a model's input, and marks its unknown names. */
-export function checkMessage(message: string, configuration: Configuration): string {
+/** Removes all code but names and values from a text that has a model's words, and marks its unknown names. */
+export function checkMessage(message: string, configuration: Configuration | undefined): string {
   const withoutCode = replaceCode(normalizeProse(message), ({ raw, text, info }) =>
     !info && isNameOrValue(text) ? raw : refusedCommand,
   );
@@ -107,33 +104,23 @@ function checkProse(prose: string, checks: TextChecks, cited: Configuration | un
   return markUnknownNames(checked, checks.configuration, cited);
 }
 
-const maxCommandLength = 1000;
-
-/** Sorts the commands of a resolution by their verdicts, wherever the model put them, and leaves out the refused ones. */
-function sortCommands({ commands, commandsToReview }: Record<string, unknown>, checks: TextChecks) {
-  const lines = [commands ?? [], commandsToReview ?? []]
-    .flat()
-    .map((command) => toShownCommand(normalizeLine(normalizeProse(String(command)), maxCommandLength)));
-  const byVerdict = Object.groupBy(new Set(lines), (line) => judgeCommand(line, checks).verdict);
-  return { commands: byVerdict.allow ?? [], commandsToReview: byVerdict.review ?? [] };
-}
-
 /** Collects the evidence whose ID occurs anywhere in a reply. */
 function collectCitations(reply: unknown, { evidence = [] }: TextChecks): Configuration {
   const json = JSON.stringify([reply]);
   return toConfiguration(evidence.filter(({ id }) => json.includes(JSON.stringify(id))));
 }
 
-/** Judges the commands and the code in a model's reply, and marks the unknown names in its prose. */
+/** Judges the code in a model's reply, and marks the unknown names in its prose. */
 export function checkReply(reply: unknown, checks: TextChecks): unknown {
   const citations = collectCitations(reply, checks);
   const explanations = (checks.task && explanationFields[checks.task]) ?? [];
   function visit(value: unknown, field: string, isInExplanation = false): unknown {
     if (verbatimFields.has(field)) return value;
     const isExplanation = isInExplanation || explanations.includes(field);
-    if (typeof value === 'string') return checkProse(value, checks, isExplanation ? citations : undefined);
-    const checked = mapChildren(value, (child, name) => visit(child, name, isExplanation));
-    return field === 'resolution' ? { ...asRecord(checked), ...sortCommands(asRecord(value), checks) } : checked;
+    if (typeof value !== 'string') return mapChildren(value, (child, name) => visit(child, name, isExplanation));
+    // A fix that is a command belongs in the plan, where it is rated and verified.
+    if (field === 'advice') return checkMessage(value, checks.configuration);
+    return checkProse(value, checks, isExplanation ? citations : undefined);
   }
   // A reply without fields is the reason for a step.
   return visit(reply, typeof reply === 'string' ? 'reason' : '');

@@ -80,12 +80,13 @@ function combine(own: Finding, rules: readonly Finding[]): Finding {
 
 /** A rule's advice, and the change that it blames, follow from its explanation. They go if the LLM disputes that. */
 function omitDisputed(rule: Finding, own: Finding): Finding {
-  // An LLM whose plan was rejected has no advice that could replace the rule's.
-  const isDisputed = isOpposed(rule) || (rule.cause.id !== own.cause.id && own.resolution !== undefined);
+  // An LLM whose plan was rejected has no remedy that could replace the rule's advice.
+  const hasRemedy = own.advice !== undefined || own.actions.length > 0 || isRecommended(rule);
+  const isDisputed = isOpposed(rule) || (rule.cause.id !== own.cause.id && hasRemedy);
   const stands = !isDisputed || isRecommended(rule);
   // A rule that names no specific cause advises how to find one, which is obsolete even if its fix is right.
   const isVague = ['unknown', 'inferred'].includes(getCause(rule.cause.id)?.category ?? '');
-  if (stands && !(own.resolution && isVague)) return rule;
+  if (stands && !(hasRemedy && isVague)) return rule;
   return {
     ...rule,
     evidence: rule.evidence.filter(({ role }) => role === undefined || (role === 'context' && !isVague)),

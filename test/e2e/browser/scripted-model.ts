@@ -39,12 +39,7 @@ export const answering = { wait: Promise.resolve() };
 const readReason = 'Check the memory limit.';
 
 const title = 'The cache outgrew the memory limit';
-const resolution = {
-  steps: [`Reduce the cache size. ${markup}`],
-  commands: ['kubectl -n shop top pods'],
-  rollbackSteps: [],
-  estimatedMinutes: 10,
-};
+const advice = `Reduce the cache size. ${markup}`;
 export const raiseLimit = buildStep('workload.set-resources', 'Deployment/cart', {
   container: 'app',
   memoryLimit: '128Mi',
@@ -67,9 +62,7 @@ async function explainDemoOutage(request: ScriptedRequest): Promise<ScriptedRepl
   if (input?.turn === 0) return { reason: readReason, calls: [{ tool: 'objects', ...cart }] };
   if (input) {
     const statements = [buildStatement(input, 'The limit is low.', limitQuote)];
-    return answerWith(
-      buildFinding(input, { statements, title, resolution, plan: [candidateStep(findCandidate(input))] }),
-    );
+    return answerWith(buildFinding(input, { statements, title, advice, plan: [candidateStep(findCandidate(input))] }));
   }
   return { json: { statements: [{ text: `The container ran out of memory. ${markup}`, sources: ['S1'] }] } };
 }

@@ -63,12 +63,7 @@ export const buildFinding = (
   ruledOut: [],
   objections: [],
   plan: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit: '128Mi' } }],
-  resolution: {
-    steps: ['Raise the limit.'],
-    estimatedMinutes: 5,
-    commands: [],
-    rollbackSteps: [],
-  },
+  advice: 'Raise the limit.',
   ...overrides,
 });
 

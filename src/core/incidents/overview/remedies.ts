@@ -12,7 +12,7 @@ type Attempts = Pick<OverviewFacts, 'proposals' | 'operations'>;
 
 /** Lists what a user can do about a finding. A fix that was rejected is included, but none that has run or was refused. */
 export function listRemedies(finding: Finding, { proposals, operations }: Attempts): string[] {
-  const { cause, actions, evidence, resolution } = finding;
+  const { cause, actions, evidence, advice } = finding;
   const spent = proposals.filter(
     (item) => getDryRunRefusal(item) || operations.some(({ proposal }) => proposal === item.id),
   );
@@ -27,10 +27,9 @@ export function listRemedies(finding: Finding, { proposals, operations }: Attemp
     Number(executable) + Number(proposals.some(({ plan }) => plan.title === message));
   const candidates = proposals.length > 0 ? open.toSorted((a, b) => getOrder(a) - getOrder(b)) : open;
   const fix = hasLesson ? undefined : candidates.find(({ refusal }) => !(warning && refusal));
-  const [step] = resolution?.steps ?? [];
   const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
   const remedy =
-    step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
+    advice === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(advice)}`;
   const manual = hasLesson ? undefined : findManualRevert(open);
   const instructions = manual && !remedy?.includes(manual) ? manual : undefined;
   // The general advice about a change only says to ask its author, so the instructions for undoing it come first.

@@ -92,7 +92,7 @@ function toOpinion(
 }
 
 function toFinding(accepted: AcceptedFinding, { findings: rules }: Diagnosis, isAdvice: boolean): Finding {
-  const { analysis, action, affected, resolution, ruledOut } = accepted;
+  const { analysis, action, affected, advice, ruledOut } = accepted;
   const known = rules.find(({ object }) => isSameTarget(object, analysis.object))?.affected ?? [];
   const evidenceCount = rules.flatMap(({ evidence }) => evidence).length;
   const toAdvice = ({ inputs: _inputs, ...fix }: SuggestedAction): SuggestedAction =>
@@ -109,7 +109,7 @@ function toFinding(accepted: AcceptedFinding, { findings: rules }: Diagnosis, is
       ...affected.filter((target) => ![analysis.object, ...known].some((other) => isSameTarget(other, target))),
     ],
     actions: action === undefined ? [] : [isAdvice ? toAdvice(action) : action],
-    ...(resolution && { resolution }),
+    ...(advice && { advice }),
     ...(ruledOut.length > 0 && { ruledOut }),
   };
 }

@@ -51,8 +51,7 @@ const toFinding = ({ statements }: Answer, fix: z.infer<typeof Fix>): ProposedFi
   statements,
   ruledOut: [],
   objections: [],
-  // The answer takes the place of manual steps.
-  resolution: { steps: [fix.title], commands: [], rollbackSteps: [], estimatedMinutes: 1 },
+  advice: null,
 });
 
 /** Lets a model answer a question. A statement whose quote does not occur in what the model read is left out. */

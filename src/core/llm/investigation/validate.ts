@@ -1,7 +1,7 @@
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
-import { addPeriod, normalizeLine, truncateText } from '../../../contracts/common/text.ts';
-import type { AnalysisResult, Resolution, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { addPeriod, normalizeLine } from '../../../contracts/common/text.ts';
+import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
@@ -11,7 +11,7 @@ import { findStages } from '../../evidence/cluster/workloads/stages.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import { checkMessage } from '../commands.ts';
+import { checkMessage, refusedCommand } from '../commands.ts';
 import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
 import { type AcceptedFix, checkFix } from '../fixes/check-fix.ts';
 import { findObject, getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
@@ -32,7 +32,7 @@ export interface AcceptedFinding {
   /** The workloads that must recover. They include its own object only if its plan targets another. */
   affected: Resource[];
   ruledOut: string[];
-  resolution?: Resolution;
+  advice?: string;
 }
 
 /** A model's own estimate is not calibrated, so it is never reported as higher than this. */
@@ -72,8 +72,11 @@ export function validateFinding(
     ruledOut: finding.ruledOut.map(sanitizeReply),
   };
   // The advice probably describes the rejected plan, and must not ask a user to do it instead.
-  if (finding.plan.length > 0 && problems.length > 0) return { accepted, problems };
-  return { accepted: { ...accepted, resolution: cleanResolution(finding.resolution) }, problems };
+  if (!finding.advice || (finding.plan.length > 0 && problems.length > 0)) return { accepted, problems };
+  // Without a plan, the command that was removed from the advice may be the fix.
+  if (finding.plan.length === 0 && finding.advice.includes(refusedCommand))
+    problems.push("A command was removed from the LLM's advice, because a command can only be a step of its plan.");
+  return { accepted: { ...accepted, advice: sanitizeReply(finding.advice) }, problems };
 }
 
 /** Checks which plan a finding recommends. To recommend none, it must oppose every plan that the rules propose. */
@@ -188,19 +191,5 @@ function addFacts(
     facts: copyAsJson({ failing, ...fix?.facts }),
     failureStats: computeFailureStats(cluster, pods),
     ...(fix?.suspects.length && { suspects: fix.suspects }),
-  };
-}
-
-function cleanResolution(resolution: Resolution): Resolution {
-  const { steps, commands, commandsToReview = [], rollbackSteps, estimatedMinutes } = resolution;
-  // A verdict holds only for the text that was judged.
-  const cleanCommands = (lines: string[]) => lines.filter((line) => line === sanitizeReply(line));
-  const cleanAll = (lines: string[]) => lines.map((line) => truncateText(sanitizeReply(line), 400));
-  return {
-    steps: cleanAll(steps),
-    estimatedMinutes,
-    commands: cleanCommands(commands),
-    ...(commandsToReview.length > 0 && { commandsToReview: cleanCommands(commandsToReview) }),
-    rollbackSteps: cleanAll(rollbackSteps),
   };
 }

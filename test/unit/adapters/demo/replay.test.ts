@@ -28,7 +28,7 @@ const finding = {
   ruledOut: [],
   plan: [],
   objections: [],
-  resolution: { steps: ['Correct it.'], estimatedMinutes: 5, commands: [], rollbackSteps: [] },
+  advice: 'Correct it.',
 };
 const recording = toRecording('model', [
   ...buildConversation('cart-4444444444-bbbbb', 'o2', quote),

@@ -29,7 +29,7 @@ test('lists each fix once, whichever sources offer it', async () => {
     { type: 'plan', id: 'same', title: revert },
     { type: 'plan', id: 'other', title: 'Revert the change to web' },
   ];
-  finding.resolution = { steps: ['Shrink the cache.'], estimatedMinutes: 5, commands: [], rollbackSteps: [] };
+  finding.advice = 'Shrink the cache.';
   finding.actions = [
     { ...action, message: revert, executable: false },
     { ...action, id: 'escalate', message: 'Do not roll back', refusal: 'it is older', executable: false },
@@ -45,7 +45,7 @@ test('lists each fix once, whichever sources offer it', async () => {
     { title: plan.title, proposal: { id: proposal.id }, record: { successes: 2 } },
     { title: revert, offer: { id: action.id, replaces: { planHash: proposal.planHash } } },
     { title: 'Revert the change to web', offer: { id: 'other' } },
-    { title: 'Shrink the cache.', advisedFor: finding },
+    { title: 'Shrink the cache.', isFromLlm: true },
     { title: 'Lower the heap size' },
     { title: 'Run the runbook flush-cache' },
   ]);

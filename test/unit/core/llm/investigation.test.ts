@@ -144,7 +144,7 @@ test.each([
 });
 
 test('advice on a rejected plan is dropped', () => {
-  expect(apply({ plan: [setImage] }).diagnosis.findings[0]).not.toHaveProperty('resolution');
+  expect(apply({ plan: [setImage] }).diagnosis.findings[0]).not.toHaveProperty('advice');
 });
 
 test("an adviser's finding ranks last, and neither its plan nor its objection changes the plan", () => {

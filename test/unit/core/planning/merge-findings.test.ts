@@ -30,7 +30,7 @@ const llm = (name: string, cause = 'other', ...actions: SuggestedAction[]): Find
   origin: 'llm',
   cause: { id: cause, title: 'llm' },
   evidence: [{ id: 'e9', from: 'log', message: 'A quote.' }],
-  resolution: { steps: ['Look for the leak.'], estimatedMinutes: 5, commands: [], rollbackSteps: [] },
+  advice: 'Look for the leak.',
 });
 
 test.each<[string, Finding[], string[]]>([
