@@ -7,6 +7,7 @@ import { proveEdit } from '../src/core/steps/prove-edit.ts';
 import { recordManualFix } from '../src/core/steps/record-manual-fix.ts';
 import { replan } from '../src/core/steps/replan.ts';
 import { revalidatePreconditions } from '../src/core/steps/revalidate-preconditions.ts';
+import { watchUserSteps } from '../src/core/steps/watch-user-steps.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
 import { clusters } from '../src/runtime/aws/ports/clusters.ts';
@@ -34,6 +35,7 @@ const handleEvent = createStepHandler(
     proveEdit,
     recordManualFix,
     revalidatePreconditions,
+    watchUserSteps,
   ],
   {
     clock,

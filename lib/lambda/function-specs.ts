@@ -183,6 +183,7 @@ const specs = {
       'prove-edit',
       'record-manual-fix',
       'revalidate-preconditions',
+      'watch-user-steps',
     ],
     timeoutSeconds: 290,
     writes: ['incidents', 'locks', 'sharedReads', 'learning', 'history', 'scanUsage'],

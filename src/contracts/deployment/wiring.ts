@@ -201,6 +201,7 @@ export const stepWiring = {
   'wait-for-approval': ['store', 'encryptor', 'settings'],
   'read-decision': ['store', 'settings'],
   'revalidate-preconditions': [...verifierPorts, 'objects'],
+  'watch-user-steps': [...verifierPorts, 'docker'],
   'execute-plan': [...executorPorts, 'clock'],
   'verify-recovery': verifierPorts,
   'learn-late-failure': ['store', 'settings'],

@@ -10,7 +10,7 @@ const summaries: Record<DryRunMethod, string> = {
   aws: 'Current state checked. AWS has no dry run.',
   docker: 'Current state checked. Docker has no dry run.',
   runbook: 'Steps checked. Runbook commands have no dry run.',
-  skipped: 'Skipped, because the dry-run identity may not make the change.',
+  skipped: 'Skipped, because Mendgate may not make the change.',
 };
 
 /** Says what a dry run has shown. The console, email, chat and the CLI claim no more than this. */

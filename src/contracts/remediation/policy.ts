@@ -148,7 +148,7 @@ export const PolicyDecision = z.strictObject({
   /** `suggest` means that a user runs the whole plan. */
   verdict: z.enum(['allow', 'needs_approval', 'suggest', 'refuse']),
   reason: z.string(),
-  /** With `suggest`, a sentence for each rule that would keep Mendgate from running the plan on one user's word. */
+  /** With `suggest`, a sentence for each rule or freeze that forbids the change. */
   objections: z.array(z.string()).min(1).exactOptional(),
   by: SettingRef,
   /** The version of the `autonomy` setting, if that determined the verdict. */

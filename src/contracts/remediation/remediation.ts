@@ -165,7 +165,8 @@ export function getAnswer(
   confirmation: Confirmation,
   { status, keepsChanges, skipsStep }: { status: string } & Pick<ApprovalRequest, 'keepsChanges' | 'skipsStep'>,
 ): Confirmation['approved'] {
-  if (status === 'approved') return skipsStep ? skipChoice : confirmation.approved;
+  if (status === 'approved' && skipsStep) return skipChoice;
+  if (status === 'approved' || status === 'done') return confirmation.approved;
   return status === 'rejected' && !keepsChanges ? confirmation.rejected : confirmation.expired;
 }
 

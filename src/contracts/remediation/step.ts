@@ -198,8 +198,10 @@ nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser !== undefined;
 
 /** Whether a user runs every step of a plan. It then needs no approval, because the user's credentials authorize it. */
-export const isSuggested = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
-  steps.length > 0 && steps.every(isUserStep);
+export const isSuggested = (plan: {
+  steps: readonly PlanStep[];
+  finalSteps?: readonly PlanStep[] | undefined;
+}): boolean => plan.steps.length > 0 && [...plan.steps, ...(plan.finalSteps ?? [])].every(isUserStep);
 
 /** Leaves a step to a user. A step that is already a user's keeps its reason. */
 export const leaveToUser = <Step extends Pick<PlanStep, 'byUser'>>(step: Step, reason: string): Step => ({

@@ -1,4 +1,5 @@
 import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -14,6 +15,12 @@ export const deriveCurrentRequestId = ({
   id: string;
   confirmation?: Pick<Confirmation, 'topic'> | undefined;
 }): string => (confirmation === undefined ? deriveApprovalId(id) : deriveId(id, 'confirmation', confirmation.topic));
+
+/** Returns the steps that a proposal's current request asks a user to run, if it does. */
+export function getRequestedSteps({ plan, policy, confirmation }: Proposal): UserSteps | undefined {
+  if (confirmation !== undefined) return confirmation.userSteps;
+  return policy?.verdict === 'suggest' ? { direction: 'forward', positions: [...plan.steps.keys()] } : undefined;
+}
 
 async function loadApproved(
   store: Store,

@@ -155,6 +155,12 @@ export function applyDecision(options: {
       'Decisions are recorded for the signed-in user. Omit the user name.',
     );
   assertDecidable({ ...options, planHash: request.planHash });
+  if (request.verdict === 'approved' && !request.skipStep && options.approvalRequest.userSteps !== undefined)
+    throw new MendgateError(
+      'Conflict',
+      'a user runs this, so there is nothing to approve',
+      `Run \`mendgate approvals show ${options.approvalRequest.code}\` to see what to do.`,
+    );
   const approvalRequest = selectVote(options.approvalRequest, request);
   if (request.verdict === 'approved' && proposal.plan.inputs !== undefined)
     throw new MendgateError(

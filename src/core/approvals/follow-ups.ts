@@ -87,7 +87,9 @@ export async function buildFollowUps(
     followUps: followUps.slice(due.length),
     ...(isEscalation && { escalationLevel: escalationLevel + levels.length }),
   };
-  const votes = `${request.approvals.length} of ${request.requiredApprovals} approvals`;
+  const votes = request.userSteps
+    ? 'not been run'
+    : `${request.approvals.length} of ${request.requiredApprovals} approvals`;
   const message = `"${title}" has ${votes}, and request ${request.code} expires in ${formatDuration(secondsBetween(now, expiresAt))}`;
   const writes = [
     updateItem(schemas.approvalRequest, stored, next),

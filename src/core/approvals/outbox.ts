@@ -3,8 +3,9 @@ import type { OutboxRow } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
+import type { Stored } from '../platform/store/schemas.ts';
 import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
-import { deriveApprovalId, deriveCallbackId, deriveNotificationId } from './requests.ts';
+import { deriveApprovalId, deriveCallbackId, deriveNotificationId, isOpen } from './requests.ts';
 
 type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>;
 
@@ -82,20 +83,9 @@ export async function withdrawApprovalRequests(
     ({ value }) => !value.acknowledged && (remediation === undefined || value.remediation === remediation),
   );
   const writes = await Promise.all(
-    open.map(async (approvalRequest) => {
-      const isOpen = approvalRequest.value.status === 'pending' || approvalRequest.value.status === 'info_needed';
-      const status = isOpen ? ('withdrawn' as const) : approvalRequest.value.status;
-      const callback = await loadItem(
-        store,
-        schemas.outbox,
-        keys.outbox(tenant, incident, deriveCallbackId(approvalRequest.value.id)),
-      );
-      return [
-        updateItem(schemas.approvalRequest, approvalRequest, { ...approvalRequest.value, status, acknowledged: true }),
-        ...(callback ? [deleteItem(callback)] : []),
-        ...(isOpen ? await queueFollowUpEmails(store, approvalRequest.value, now, 'ended') : []),
-      ];
-    }),
+    open.map((request) =>
+      acknowledgeRequest(store, request, isOpen(request.value) ? { status: 'withdrawn' } : {}, now),
+    ),
   );
   return writes.flat();
 }
@@ -107,6 +97,22 @@ export async function queueCallback(store: Store, request: ApprovalRef, now: str
   const key = keys.outbox(tenant, incident, id);
   const row: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest };
   return upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), row);
+}
+
+/** Builds the writes that end a request whose result the workflow has, so that no callback is needed any more. */
+export async function acknowledgeRequest(
+  store: Store,
+  stored: Stored<ApprovalRequest>,
+  changes: Partial<ApprovalRequest>,
+  now: string,
+): Promise<Write[]> {
+  const { tenant, incident, id } = stored.value;
+  const callback = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, deriveCallbackId(id)));
+  return [
+    updateItem(schemas.approvalRequest, stored, { ...stored.value, ...changes, acknowledged: true }),
+    ...(callback ? [deleteItem(callback)] : []),
+    ...(isOpen(stored.value) ? await queueFollowUpEmails(store, stored.value, now, 'ended') : []),
+  ];
 }
 
 /** Builds the writes that withdraw a proposal's open approval request and wake its workflow, which then ends. */

@@ -51,7 +51,7 @@ export async function toRequestView(
   roster: Roster | undefined,
 ): Promise<ApprovalRequestView> {
   const { encryptedToken: _token, ...view } = request;
-  if (!isOpen(request) || proposal === undefined || roster === undefined) return view;
+  if (!isOpen(request) || request.userSteps || proposal === undefined || roster === undefined) return view;
   const quorum = await assessQuorum(store, roster, request, proposal);
   return { ...(quorum.singleApprover === undefined ? view : waiveQuorum(view)), ...quorum };
 }

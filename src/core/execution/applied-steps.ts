@@ -21,4 +21,7 @@ export function listAppliedSteps({ id, plan }: Proposal, operations: readonly Op
 
 /** Whether a step has an inverse that can detect a newer edit. A command or the stop of a container cannot. */
 export const canUndo = ({ step }: AppliedStep): boolean =>
-  hasRollback(step) && step.type !== 'runbook.step' && (!('change' in step) || 'after' in step.change);
+  hasRollback(step) &&
+  step.type !== 'runbook.step' &&
+  step.type !== 'command' &&
+  (!('change' in step) || 'after' in step.change);

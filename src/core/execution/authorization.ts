@@ -45,6 +45,7 @@ export async function findApprovalLapse(
   proposal: Proposal,
 ): Promise<Lapse | undefined> {
   const { tenant, plan, confirmation, interruptions } = proposal;
+  if (proposal.policy?.verdict === 'suggest') return { message: 'the plan was only suggested', isFinal: true };
   const { stopped, stops } = await readKillSwitch(store, tenant);
   if (stopped) return switchedOn;
   const request = await loadStandingRequest(store, proposal);

@@ -2,14 +2,16 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { hasRollback } from '../../contracts/remediation/step.ts';
+import { hasRollback, isUserStep, leaveToUser } from '../../contracts/remediation/step.ts';
 import { explainDenial } from '../planning/permissions.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import { type DryRunContext, isResultUnknown, type StepDryRun } from './executors/executor.ts';
+import { formatName } from './executors/kubernetes/client.ts';
 import { getExecutor } from './executors/registry.ts';
 
 type Check = DryRunResult['forward'];
+type StepCheck = StepDryRun & { isDenied?: true };
 
 const methods: Record<PlanStep['type'], DryRunMethod> = {
   'kubernetes.patch': 'server',
@@ -24,15 +26,21 @@ const methods: Record<PlanStep['type'], DryRunMethod> = {
 };
 
 /**
- * Dry-runs every step of a plan and its rollback. A dry run that is denied counts as failed.
+ * Dry-runs every step of a plan and its rollback. A step that Mendgate has no permission for is left to a user.
  *
+ * @returns The result, and the plan's steps with who runs them.
  * @throws MendgateError if a target cannot be reached. The call is safe to retry.
  */
-export async function dryRunSteps(context: Omit<DryRunContext, 'index'>): Promise<DryRunResult> {
+export async function dryRunSteps(
+  context: Omit<DryRunContext, 'index'>,
+): Promise<{ dryRun: DryRunResult; steps: PlanStep[] }> {
   const results: Required<StepDryRun>[] = [];
+  const steps: PlanStep[] = [];
   const foreign = await findForeignTarget(context.ports.store, context.proposal);
   for (const [index, step] of context.proposal.plan.steps.entries()) {
-    const result = foreign === undefined ? await dryRunStep(step, { ...context, index }) : refuseTarget(foreign);
+    const { isDenied, ...result } =
+      foreign === undefined ? await dryRunStep(step, { ...context, index }) : refuseTarget(foreign);
+    steps.push(isDenied ? leaveToUser(step, `it has no permission to change ${formatName(step.ref)}`) : step);
     const defaults = { method: methods[step.type], warnings: [], limitations: [] };
     results.push({ ...defaults, ...result, rollback: getRollbackCheck(step, result) });
   }
@@ -44,7 +52,7 @@ export async function dryRunSteps(context: Omit<DryRunContext, 'index'>): Promis
     results.map((result) => result.rollback),
     ' ',
   );
-  return redactJson({
+  const dryRun = redactJson({
     at: context.now,
     ok: forward.ok && rollback.ok,
     methods: [...new Set(results.map(({ method }) => method))],
@@ -53,22 +61,33 @@ export async function dryRunSteps(context: Omit<DryRunContext, 'index'>): Promis
     warnings: [...new Set(results.flatMap((result) => result.warnings))],
     limitations: [...new Set(results.flatMap((result) => result.limitations))],
   });
+  return { dryRun, steps };
 }
 
-const refuseTarget = (name: string): StepDryRun => ({
+const refuseTarget = (name: string): StepCheck => ({
   forward: { ok: false, message: `${name} belongs to another project; ask that team to make the change` },
 });
 
-async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepDryRun> {
+async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepCheck> {
+  // The cluster can still try the equivalent of a commit.
+  const isTried = step.type === 'git.change' && !isUserStep(step.equivalent);
+  if (step.byUser && !isTried) return skip(`skipped, because ${step.byUser.reason}`);
   try {
     return await getExecutor(step).dryRun(step, context);
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
     const reason = explainDenial(error.message, context.proposal.plan, step.ref);
+    if (error.code === 'Forbidden') return { ...skip(`skipped: ${reason}`), isDenied: true };
     return { forward: { ok: false, message: `the dry run was rejected: ${reason}` } };
   }
 }
+
+const skip = (message: string): StepDryRun => ({
+  method: 'skipped',
+  forward: { ok: true, message },
+  rollback: { ok: true, message: 'A user can undo the change.' },
+});
 
 function getRollbackCheck({ title, effect }: PlanStep, { forward, rollback }: StepDryRun): Check {
   if (!forward.ok) return { ok: false, message: 'skipped because the dry run of the change failed' };

@@ -1,9 +1,10 @@
 import { MendgateError, NotSentError, toMendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { StepId } from '../../contracts/deployment/wiring.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
-import { getPullRequestUrl, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
+import { getPullRequestUrl, isUserStep, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
 import { getExecutionAttribution } from '../approvals/approvers.ts';
 import { createOwnWriteItem } from '../evidence/history/aws/calls.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -97,6 +98,7 @@ async function callExecutor(
   direction: Operation['direction'],
   context: ExecutionContext,
 ): Promise<StepResult> {
+  if (isUserStep(step)) return { outcome: 'refused', message: 'only a user may run this step' };
   const executor = getExecutor(step);
   try {
     if (direction === 'forward') return await executor.execute(step, context);
@@ -180,6 +182,16 @@ export async function recordResult(
     };
   });
   return (await requireRecord(store, operation)).value;
+}
+
+/** Builds the write and the audit entry for an operation that Mendgate has not run itself, and that has no record yet. */
+export function buildResult(operation: Operation, result: StepResult, by: StepId, now: Instant) {
+  const { outcome, message, output = {} } = result;
+  const record = { ...buildIntent(operation, now), outcome, message: redactText(message), output, completedAt: now };
+  return {
+    writes: [createItem(schemas.operation, getKey(operation), record)],
+    log: [{ ...buildEntry(operation, record, now), actor: { kind: 'system' as const, id: by } }],
+  };
 }
 
 /**

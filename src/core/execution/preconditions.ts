@@ -34,6 +34,8 @@ export function checkPreconditions(options: {
     return { verdict: 'stopped', message: 'the kill switch is on' };
   if (policy.verdict === 'refuse')
     return { verdict: 'refused', message: `the current policy does not allow this plan. ${policy.reason}` };
+  if (policy.verdict === 'suggest')
+    return { verdict: 'changed', message: 'Mendgate may no longer run the plan itself' };
   if (approved !== undefined && approved !== computePlanHash(plan))
     return { verdict: 'changed', message: 'the plan is not the one that was approved' };
   for (const result of results) {

@@ -1,4 +1,5 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
@@ -7,20 +8,29 @@ import {
   type Proposal,
   stopChoices,
 } from '../../contracts/remediation/remediation.ts';
-import { hasLastingEffect, hasRollback, listRollbackOrder } from '../../contracts/remediation/step.ts';
+import {
+  hasLastingEffect,
+  hasRollback,
+  isUserStep,
+  listRollbackOrder,
+  type PlanStep,
+} from '../../contracts/remediation/step.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
-import { findConfirmer } from '../approvals/confirmations.ts';
+import { findConfirmer, findSkippers } from '../approvals/confirmations.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { askToContinue, findRollbackLapse, type Lapse } from './authorization.ts';
 import { type DryRunContext, type ExecutorPorts, isResultUnknown } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
+import { getCheckpointTopic } from './executors/runbook.ts';
 import { retakeLocks } from './locks.ts';
 import {
+  buildResult,
   cancelOperation,
   executeOperation,
   getPollDelay,
@@ -70,6 +80,9 @@ export async function executeNextStep(
       : { verdict: 'stopped', message: lapse.message, done: index };
   if (freeze !== undefined && !hasChanges) return { verdict: 'refused', message: freeze, done: index };
 
+  if (isUserStep(proposal.plan.steps[index]) && records[index] === undefined)
+    return pauseForUser({ ports, proposal, index, now });
+
   const obstacle = records[index] === undefined ? await findObstacle({ ports, proposal, index, now }) : undefined;
   if (typeof obstacle === 'object') return { verdict: 'confirm', confirmation: obstacle };
   if (obstacle !== undefined)
@@ -94,6 +107,42 @@ export async function executeNextStep(
     message: `${formatStep(record)} failed: ${record.message}`,
     done: index,
   };
+}
+
+/** Asks a user to run the next steps, unless the first one is skipped or its condition is false. */
+async function pauseForUser(context: DryRunContext): Promise<Continuation | Question> {
+  const { ports, proposal, index, now } = context;
+  const { tenant, incident, plan } = proposal;
+  const topic = getCheckpointTopic(index);
+  const steps = takeUserSteps([...plan.steps.entries()].slice(index));
+  const instructions = await Promise.all(
+    steps.map(([at, step]) => getExecutor(step).getInstruction?.(step, { ...context, index: at }) ?? step.title),
+  );
+  const skippers = await findSkippers(ports.store, proposal, topic);
+  if (skippers === undefined && instructions[0] !== undefined) {
+    const confirmation: Confirmation = {
+      topic,
+      message: `The plan waits for you to do this: ${instructions.map((text = '') => addPeriod(text)).join(' ')}`,
+      userSteps: { direction: 'forward', positions: steps.map(([at]) => at) },
+      approved: { label: reportLabel, next: 'execute' },
+      ...stopChoices,
+    };
+    return { verdict: 'confirm', confirmation };
+  }
+  const message = skippers ? `skipped by ${skippers.join(', ')}` : 'its condition is false';
+  await commit(ports.store, { tenant, incident, receipt: `skipped#${proposal.id}#${index}` }, async () => ({
+    output: null,
+    ...buildResult({ proposal, index, direction: 'forward' }, { outcome: 'not_needed', message }, 'execute-plan', now),
+  }));
+  return { verdict: 'continue', waitSeconds: 0 };
+}
+
+const reportLabel = 'I ran it';
+
+/** Returns the steps at the start of a list that a user runs in one go. A runbook's step can depend on the one before. */
+function takeUserSteps(entries: readonly [index: number, step: PlanStep][]): [index: number, step: PlanStep][] {
+  const end = entries.findIndex(([, step]) => !isUserStep(step) || step.type === 'runbook.step');
+  return entries.slice(0, end === -1 ? undefined : Math.max(end, 1));
 }
 
 /** Returns the checkpoint that a step still waits for, or the reason that it must not start. */
@@ -124,6 +173,9 @@ const askForResult = (record: OperationRecord): Confirmation => ({
 /** How a rollback ended. `undone` has the result of each reverted step. */
 export type RollbackEnd = { verdict: 'ended'; undone: string[]; problem?: string };
 
+/** The next steps to undo were run by a user. Mendgate never undoes those itself. */
+type UndoRequest = { verdict: 'ask_user'; confirmation: Omit<Confirmation, 'message'> };
+
 /**
  * Starts or polls the rollback of the next step that is still in effect, skipping steps that have none. It ends at the
  * first rollback that fails, because the change that remains may depend on the earlier ones.
@@ -132,7 +184,7 @@ export async function rollBackNextStep(
   ports: ExecutorPorts,
   proposal: Proposal,
   now: Instant,
-): Promise<Continuation | RollbackEnd | { verdict: 'interrupted'; lapse: Lapse }> {
+): Promise<Continuation | RollbackEnd | UndoRequest | { verdict: 'interrupted'; lapse: Lapse }> {
   const end: RollbackEnd = { verdict: 'ended', undone: [] };
   // A call that timed out must not start a restart while the steps before it are being rolled back.
   for (const [index, step] of proposal.plan.steps.entries())
@@ -142,6 +194,7 @@ export async function rollBackNextStep(
     if (!hasRollback(step) || !mayHaveChanged(forward)) continue;
     const operation: Operation = { proposal, index, direction: 'rollback' };
     const record = await loadOperation(ports.store, operation);
+    if (record === undefined && isUserStep(step)) return askToUndo(ports.store, proposal, index);
     if (record?.completedAt === undefined) {
       const lapse = await findRollbackLapse(ports, proposal);
       if (lapse !== undefined) return { verdict: 'interrupted', lapse };
@@ -156,6 +209,25 @@ export async function rollBackNextStep(
     end.undone.push(record.message);
   }
   return end;
+}
+
+async function askToUndo(store: Store, proposal: Proposal, index: number): Promise<UndoRequest> {
+  const records = await loadOperations(store, proposal, 'forward');
+  const applied = listRollbackOrder(proposal.plan.steps).filter(
+    ([at, step]) => hasRollback(step) && mayHaveChanged(records[at]),
+  );
+  const positions = takeUserSteps(applied.slice(applied.findIndex(([at]) => at === index))).map(([at]) => at);
+  const keep = { label: 'Keep the change', next: 'close' } as const;
+  return {
+    verdict: 'ask_user',
+    confirmation: {
+      topic: `undo of step ${index}`,
+      userSteps: { direction: 'rollback', positions },
+      approved: { label: reportLabel, next: 'roll_back' },
+      rejected: keep,
+      expired: keep,
+    },
+  };
 }
 
 /** Describes each step that changed something, or may have, and was not rolled back. */

@@ -2,6 +2,7 @@ import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isUserStep } from '../../contracts/remediation/step.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -20,7 +21,7 @@ export interface DueStep {
 type Records = Pick<IncidentRecords, 'incident' | 'remediations' | 'proposals' | 'operations'>;
 
 const hasFinalSteps = ({ plan }: Proposal, status: Incident['status']): boolean =>
-  plan.finalSteps?.some(({ after }) => after === status) ?? false;
+  plan.finalSteps?.some((step) => step.after === status && !isUserStep(step)) ?? false;
 
 /** Starts a workflow execution for the final steps, if one of the incident's plans has any for this ending. */
 export async function queueFinalSteps(

@@ -5,7 +5,6 @@ import { awaitsOtherFault, type Proposal, type Remediation } from '../../contrac
 import { hasRollback } from '../../contracts/remediation/step.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
-import { isAccessDenial } from '../planning/permissions.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -55,9 +54,8 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   if (outcome === 'rolled_back' || outcome === 'failed')
     return (await hasFailedCleanly(store, proposal, outcome)) ? { is: 'spent', attempt } : { is: 'blocked' };
   if (outcome !== 'refused') return { is: 'blocked' };
-  const refusal = getDryRunRefusal(proposal);
-  // A policy or a missing permission is an operator's choice, which the model must not be asked to work around.
-  return refusal === undefined || isAccessDenial(refusal) ? { is: 'neutral' } : { is: 'spent', attempt };
+  // A policy is an operator's choice, which the model must not be asked to work around.
+  return getDryRunRefusal(proposal) === undefined ? { is: 'neutral' } : { is: 'spent', attempt };
 }
 
 /** Whether a plan did not help, and left nothing behind but what can never be undone, such as a deleted pod. */

@@ -25,7 +25,8 @@ export async function findStepLapse(
   const facts = getProposalFacts(context);
   const { verdict, reason } = await decideAgain(ports, proposal, { facts, now, isRunning: true });
   const why = reason.replace(/\.$/, '');
-  if (verdict === 'refuse') return { message: `the current policy does not allow this plan. ${why}`, isFinal: true };
+  if (verdict === 'refuse' || verdict === 'suggest')
+    return { message: `the current policy does not allow this plan. ${why}`, isFinal: true };
   if (verdict === 'allow' || (await loadStandingRequest(ports.store, proposal))?.status === 'approved')
     return undefined;
   return { message: `the plan is no longer auto-approved. ${why}` };

@@ -61,7 +61,8 @@ function getNextAttempt({ restartedAt = '' }: Incident, proposals: readonly Prop
   return Math.max(1, ...recent.map((proposal) => proposal.attempt + Number(isSpent(proposal))));
 }
 
-const hasResponse = ({ status, approvals }: ApprovalRequest): boolean => status !== 'pending' || approvals.length > 0;
+const hasResponse = ({ status, approvals, takenBy }: ApprovalRequest): boolean =>
+  status !== 'pending' || approvals.length > 0 || takenBy !== undefined;
 
 const isFromUser = ({ alternative, hasSuppliedInputs, askedBy = [] }: Proposal): boolean =>
   alternative > 0 || hasSuppliedInputs === true || askedBy.length > 0;

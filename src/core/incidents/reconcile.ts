@@ -6,7 +6,9 @@ import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
+import { getSecondsToNotice } from '../execution/user-steps.ts';
 import { wasDisturbed } from '../execution/verification/controls.ts';
 import { isRechecked } from '../execution/verification/schedule.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -48,6 +50,8 @@ interface State {
   hasUnfinishedFix: boolean;
   /** A user's request has left the incident to them, so resolved alerts do not close it. */
   isHandedOver: boolean;
+  /** How long Mendgate may need to learn that a user has run a suggested plan. Zero if there is none. */
+  noticeSeconds: number;
   /** Of the fixes that have run in this investigation. */
   verifications: Verification[];
   flapping: SuppressionSettings['flapping'];
@@ -131,11 +135,23 @@ async function loadState(
       store,
       remediations.filter(({ id }) => incident.remediations.includes(id)),
     ),
+    noticeSeconds: await loadNoticeSeconds(store, remediations, clock.now()),
     verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
     now: clock.now(),
   };
+}
+
+async function loadNoticeSeconds(store: Store, remediations: readonly Remediation[], now: Instant): Promise<number> {
+  let seconds = 0;
+  for (const { tenant, incident, proposal } of remediations.filter(({ status }) => status === 'waiting')) {
+    const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal));
+    const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
+    if (request?.kind !== 'suggestion') continue;
+    seconds = Math.max(seconds, getSecondsToNotice((await requireProposal(store, request)).value.plan, request, now));
+  }
+  return seconds;
 }
 
 async function hasUnfinishedFix(store: Store, remediations: readonly Remediation[]): Promise<boolean> {
@@ -208,6 +224,8 @@ function decideResolved(state: State): NextStep {
   // An alert also resolves when its pod is replaced or its metric disappears.
   if (verifications.some((item) => isRechecked(item, now))) return 'later';
   if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';
+  const mayHaveRun = ({ resolvedAt = now }: AlertRecord) => secondsBetween(resolvedAt, now) < state.noticeSeconds;
+  if (state.noticeSeconds > 0 && alerts.some(mayHaveRun)) return 'later';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
   return !isQuiet && alerts.every(({ resolvedAt = now }) => isLikelyToRefire(incident, resolvedAt)) ? 'later' : 'close';
 }

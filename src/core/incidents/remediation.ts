@@ -102,11 +102,10 @@ export async function buildConfirmationWrites(
   context: RemediationContext,
   now: string,
   confirmation: Confirmation,
+  reason = `waiting for a decision: ${confirmation.message}`,
 ): Promise<Write[]> {
   return [
     updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, confirmation }),
-    ...(await buildRemediationUpdate(store, context, now, {
-      reason: `waiting for a decision: ${confirmation.message}`,
-    })),
+    ...(await buildRemediationUpdate(store, context, now, { reason })),
   ];
 }

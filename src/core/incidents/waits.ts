@@ -19,7 +19,7 @@ const maxReplacementSeconds = 900;
 /** Something that an incident cannot continue without, and that only a human can do. */
 export interface Wait {
   /** A `plan_approval` includes inputs and questions, and a `confirmation` includes checkpoints. */
-  kind: ApprovalRequest['kind'] | 'triage_review' | 'manual_step';
+  kind: ApprovalRequest['kind'] | 'triage_review' | 'pull_request';
   id: string;
   since: Instant;
   /** What to do, in the imperative. */
@@ -37,7 +37,7 @@ export async function loadWaits(store: Store, incident: Incident) {
   const waits: Wait[] = [
     ...listReviews(incident),
     ...requests.filter(isOpen).map(toRequestWait),
-    ...operations.flatMap(({ value }) => listManualSteps(value)),
+    ...operations.flatMap(({ value }) => listPullRequests(value)),
   ];
   return { requests, waits };
 }
@@ -48,19 +48,19 @@ function listReviews({ review, investigation, openedAt }: Incident): Wait[] {
   return [{ kind: 'triage_review', id: `review ${number}`, since, task: 'review the triage' }];
 }
 
-const toRequestWait = ({ kind, id, code, openedAt }: ApprovalRequest): Wait => ({
+const toRequestWait = ({ kind, id, code, openedAt, userSteps }: ApprovalRequest): Wait => ({
   kind,
   id,
   since: openedAt,
-  task: `answer request ${code}`,
+  task: `${userSteps ? 'run the steps of' : 'answer'} request ${code}`,
   about: { approvalRequest: id },
 });
 
 /** A notice stays in the output after its stage has ended, as when a merged pull request waits for a sync. */
-function listManualSteps({ id, outcome, output, message, startedAt }: OperationRecord): Wait[] {
+function listPullRequests({ id, outcome, output, message, startedAt }: OperationRecord): Wait[] {
   if (outcome !== 'pending' || output.notice === undefined || output.notice !== output.stage) return [];
   const about = { pullRequest: getPullRequestUrl(output) };
-  return [{ kind: 'manual_step', id: `${id} ${output.notice}`, since: startedAt, task: message, about }];
+  return [{ kind: 'pull_request', id: `${id} ${output.notice}`, since: startedAt, task: message, about }];
 }
 
 /**
@@ -77,7 +77,8 @@ async function remindIfOverdue(store: Store, incident: string, { tenant, now }: 
   if (stored?.value.triage?.severity !== 'critical') return;
   const { requests, waits } = await loadWaits(store, stored.value);
   for (const { kind, id, since: openedAt, task, about } of waits) {
-    const since = kind === 'plan_approval' ? await findWaitStart(store, requests, openedAt) : openedAt;
+    const since =
+      kind === 'plan_approval' || kind === 'suggestion' ? await findWaitStart(store, requests, openedAt) : openedAt;
     const seconds = secondsBetween(since, now);
     if (seconds < maxUnansweredSeconds) continue;
     const message = `This critical incident has waited for a human for ${formatDuration(seconds)}: ${task}`;

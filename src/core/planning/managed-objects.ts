@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
+import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
@@ -50,7 +51,7 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
   return {
     ...plan,
     solution: [plan.solution, ...describeManagedChanges(managed)].join(' '),
-    steps: joinSteps({ ...plan, steps }, listCommittedSteps(steps)),
+    steps: assignCommitters(joinSteps({ ...plan, steps }, listCommittedSteps(steps))),
     ...(steps.some(isImpliedStep) && {
       diff: writes
         .filter((_, index) => !isImpliedStep(steps[index]))
@@ -137,7 +138,7 @@ export const formatObjects = (...steps: Pick<PlanStep, 'ref'>[]): string =>
   steps.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ');
 
 /** Says what a user must commit for some steps, as an instruction. */
-export function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): string {
+function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): string {
   const patch = `commit the patch of ${formatObjects(...steps)}${steps.length > 1 ? ' in one commit' : ''}`;
   return reverses?.commit ? `run "${reverses.command}" and push, or ${patch}` : patch;
 }
@@ -146,16 +147,33 @@ export function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): s
 export function joinSteps(plan: Plan, group: readonly PlacedStep[]): PlanStep[] {
   const steps = [...plan.steps];
   const first = group[0]?.index;
-  const title = `Wait for you to ${describeCommit(
-    plan,
-    group.map(({ step }) => step),
-  )}`;
+  const title = capitalize(
+    describeCommit(
+      plan,
+      group.map(({ step }) => step),
+    ),
+  );
   for (const { index, step } of group) {
     const { committedBy: _, ...own } = step;
     steps[index] =
       index === first ? { ...own, title } : { ...own, title: describeSync(step, step.manager), committedBy: first };
   }
   return steps;
+}
+
+/** Leaves each commit that has no pull request to a user, together with the steps that only its sync makes. */
+export function assignCommitters(steps: readonly PlanStep[]): PlanStep[] {
+  const commits = steps.filter((step) => step.type === 'git.change').filter((step) => !isImpliedStep(step));
+  const lacksPullRequest = (step: PlanStep | undefined) => step?.type === 'git.change' && !step.pullRequest;
+  return steps.map((step) => {
+    if (step.type !== 'git.change') return step;
+    const { byUser: _assigned, ...rest } = step;
+    const commit = steps[step.committedBy ?? -1] ?? step;
+    const isLeft = step.changes.length === 0 ? commits.every(lacksPullRequest) : lacksPullRequest(commit);
+    const reason = `${step.manager} deploys it from Git, and Mendgate has no pull request for the change`;
+    const byUser = step.equivalent.byUser ?? (isLeft ? { reason } : undefined);
+    return { ...rest, ...(byUser && { byUser }) };
+  });
 }
 
 const describeSync = (step: PlanStep, manager: string): string =>

@@ -18,7 +18,7 @@ export const applyAutonomy: Stage = (decision, rules, input) => {
 function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRules, input: DecisionInput) {
   const { facts, record } = input;
   const mode = getMode(autonomy, input);
-  if (mode === 'assistant') return conclude('refuse', 'Assistant mode only drafts plans. Apply the fix by hand');
+  if (mode === 'assistant') return undefined;
   const isUnsure = record.confidence < autonomy.minConfidence;
   const doubt = isUnsure
     ? `the confidence of ${record.confidence.toFixed(2)} is below the minimum of ${autonomy.minConfidence}`
@@ -50,7 +50,7 @@ function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: s
 }
 
 /** The most cautious mode among the failing resource and everything that the plan changes. */
-function getMode(settings: AutonomySettings, { facts, record }: DecisionInput): OperatingMode {
+export function getMode(settings: AutonomySettings, { facts, record }: DecisionInput): OperatingMode {
   const modes = [record.failing, record.target, ...record.changed].map(
     (resource) => settings.overrides.find((item) => matches(item, record.cluster, resource))?.mode ?? settings.mode,
   );

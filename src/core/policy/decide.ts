@@ -1,11 +1,13 @@
+import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
-import { applyAutonomy } from './autonomy.ts';
+import { applyAutonomy, getMode } from './autonomy.ts';
 import { applyBandOverride, evaluatePolicy } from './evaluate.ts';
 import { applyFreezes, findBlockingFreeze } from './freezes.ts';
 import { applySafeguards } from './safeguards.ts';
 import type { ApprovalRules, DecisionInput, Stage } from './stage.ts';
+import { conclude } from './stage.ts';
 
 /** What follows the conditions, in order. Only the first two can waive an approval, and none runs after a refusal. */
 const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafeguards, applyFreezes];
@@ -13,7 +15,7 @@ const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafegua
 /** Whether a plan may run, who must agree, and when it may start. */
 export interface Decision {
   policy: PolicyDecision;
-  /** 0 if the plan is auto-approved or refused. */
+  /** 0 if the plan is auto-approved, suggested or refused. */
   requiredApprovals: number;
   /** The time of the decision, or the start of the next maintenance window. */
   notBefore: Instant;
@@ -24,14 +26,36 @@ export interface Decision {
 /** Makes the whole decision on a plan. Hourly limits are counted later, in the transaction that starts it. */
 export function decide(rules: ApprovalRules, input: DecisionInput): Decision {
   const { facts, now } = input;
-  const policy = stages.reduce(
+  const isLeftToUser = facts.dryRunPassed && (facts.isSuggested || getMode(rules.autonomy, input) === 'assistant');
+  const own = (isLeftToUser ? [applyBandOverride, applySafeguards] : stages).reduce(
     (decision, stage) => (decision.verdict === 'refuse' ? decision : stage(decision, rules, input)),
     evaluatePolicy(rules.policy, facts, rules.by),
   );
+  const freeze = findBlockingFreeze(rules.policy, facts, now);
+  const policy = isLeftToUser ? suggest(own, freeze, facts) : own;
   return {
     policy,
     requiredApprovals: policy.verdict === 'needs_approval' ? (rules.workflow.approvals?.[facts.risk] ?? 1) : 0,
     notBefore: getEarliestRunTime(rules.workflow.windows, now),
-    freeze: findBlockingFreeze(rules.policy, facts, now),
+    freeze: policy.verdict === 'suggest' ? undefined : freeze,
+  };
+}
+
+/** The policy cannot stop a user, so whatever would stop Mendgate becomes an objection. */
+function suggest(
+  decision: PolicyDecision,
+  freeze: string | undefined,
+  { isSuggested }: DecisionInput['facts'],
+): PolicyDecision {
+  const objections = [
+    ...(decision.verdict === 'refuse'
+      ? [`The policy would not let Mendgate make this change. ${decision.reason}`]
+      : []),
+    ...(freeze === undefined ? [] : [toSentence(freeze)]),
+  ];
+  return {
+    ...decision,
+    ...conclude('suggest', isSuggested ? 'Mendgate may not run it' : 'Mendgate is in Assistant mode'),
+    ...(objections.length > 0 && { objections }),
   };
 }

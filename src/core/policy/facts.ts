@@ -13,7 +13,7 @@ import {
 } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
-import { hasRollback, isIrreversible } from '../../contracts/remediation/step.ts';
+import { hasRollback, isIrreversible, isSuggested } from '../../contracts/remediation/step.ts';
 import { listEffects } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
 import type { Stored } from '../platform/store/schemas.ts';
@@ -55,6 +55,8 @@ export interface PolicyFacts {
   /** Whether the rollback of every reversible step passed the dry run. */
   hasRollback: boolean;
   dryRunPassed: boolean;
+  /** Set if a user runs every step. */
+  isSuggested?: true;
   /** Set if the plan asks an approver for values, or was built from them. */
   inputs?: 'missing' | 'supplied';
   chosen?: ChosenFacts | undefined;
@@ -152,6 +154,7 @@ export function buildPolicyFacts(input: {
     ...(warnings.length > 0 && { warnings }),
     ...(plan.toConfirm && { needsConfirmation: true }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
+    ...(isSuggested(plan) && { isSuggested: true }),
     dryRunPassed: dryRun?.ok === true,
   };
 }

@@ -12,7 +12,10 @@ export const applySafeguards: Stage = (decision, rules, input) => {
   if (circumstances === undefined) return decision;
   const { incident, alerts, hasFailedFix, lapse, unownedTarget } = circumstances;
   const { assumption } = incident.located ?? {};
-  const lapseNotice = lapse === undefined ? undefined : `This plan needs a new approval, because ${lapse}.`;
+  const lapseNotice =
+    lapse === undefined
+      ? undefined
+      : `This plan ${input.facts.isSuggested ? 'replaces an earlier one' : 'needs a new approval'}, because ${lapse}.`;
   const warning = [
     assumption && `${assumption} Approve this plan only if that is right.`,
     warnOfUnknownCluster(incident, alerts),

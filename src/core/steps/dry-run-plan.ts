@@ -1,10 +1,14 @@
 import { dryRunSteps } from '../execution/dry-run.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Dry-runs the plan and its rollback, and stores the result. A plan that still needs values has nothing to run. */
+/**
+ * Dry-runs the plan and its rollback, stores the result, and leaves the steps that are denied to a user. A plan that still
+ * needs values has nothing to run.
+ */
 export const dryRunPlan = defineStep({
   id: 'dry-run-plan',
   name: 'Dry run plan',
@@ -14,13 +18,15 @@ export const dryRunPlan = defineStep({
     const { store } = ports;
     const initial = (await loadRemediationContext(store, input)).proposal.value;
     if (initial.plan.inputs !== undefined) return { ok: false };
-    const dryRun = await dryRunSteps({ ports, proposal: initial, now });
+    const { dryRun, steps } = await dryRunSteps({ ports, proposal: initial, now });
     const receipt = `${getStepIdempotencyKey('dry-run-plan', input)}#${initial.id}`;
     return commit<{ ok: boolean }>(store, { tenant, incident, receipt }, async () => {
       const { proposal } = await loadRemediationContext(store, input);
+      const plan = { ...proposal.value.plan, steps };
+      const planHash = computePlanHash(plan);
       return {
         output: { ok: dryRun.ok },
-        writes: [updateItem(schemas.proposal, proposal, { ...proposal.value, dryRun })],
+        writes: [updateItem(schemas.proposal, proposal, { ...proposal.value, plan, planHash, dryRun })],
         log: [
           buildSystemEntry('dry-run-plan', now, 'dry_run_completed', proposal.value.id, {
             ok: dryRun.ok,

@@ -1,7 +1,12 @@
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { leaveToUser, type PlanStep } from '../../contracts/remediation/step.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
+import { getWatchDelay } from '../execution/user-steps.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
@@ -58,15 +63,17 @@ export const evaluatePolicyStep = defineStep({
         const next =
           verdict === 'refuse' ? { outcome: 'refused' as const, reason: decision.reason } : { reason: decision.reason };
         const approvalTimeoutSeconds = workflow.approvalTimeoutSeconds[context.proposal.value.plan.action.risk];
+        const waitSeconds = getWaitSeconds(planDeadlines(workflow, approvalTimeoutSeconds, now), now);
         return {
           output: {
             verdict,
-            waitSeconds: getWaitSeconds(planDeadlines(workflow, approvalTimeoutSeconds, now), now),
+            waitSeconds: verdict === 'suggest' ? Math.min(waitSeconds, getWatchDelay(now, now)) : waitSeconds,
             notBefore,
           },
           writes: [
             updateItem(schemas.proposal, context.proposal, {
               ...context.proposal.value,
+              ...(verdict === 'suggest' && leavePlanToUser(plan)),
               policy: decision,
               stops: (await readKillSwitch(store, tenant)).stops,
               approvalTimeoutSeconds,
@@ -82,3 +89,11 @@ export const evaluatePolicyStep = defineStep({
     );
   },
 });
+
+/** A suggested plan has steps of Mendgate only in Assistant mode. */
+function leavePlanToUser(drafted: Plan): Pick<Proposal, 'plan' | 'planHash'> {
+  const leave = <Step extends PlanStep>(step: Step) => leaveToUser(step, 'it is in Assistant mode');
+  const { steps, finalSteps } = drafted;
+  const plan = { ...drafted, steps: steps.map(leave), ...(finalSteps && { finalSteps: finalSteps.map(leave) }) };
+  return { plan, planHash: computePlanHash(plan) };
+}

@@ -7,10 +7,11 @@ import {
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
-import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
+import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
 import { buildFollowUps, getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
-import { queueFollowUpEmails } from '../approvals/outbox.ts';
-import { deriveCallbackId, isOpen } from '../approvals/requests.ts';
+import { acknowledgeRequest } from '../approvals/outbox.ts';
+import { isOpen } from '../approvals/requests.ts';
+import { getWatchDelay } from '../execution/user-steps.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -22,17 +23,18 @@ import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { ApprovalStepOutput } from './evaluate-policy.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 type Result = 'approved' | 'rejected' | 'expired' | 'withdrawn' | 'superseded';
-type DecisionOutcome = Result | 'pending' | Confirmation['approved']['next'];
+type DecisionOutcome = Result | 'pending' | 'watch' | Confirmation['approved']['next'];
 
 /**
  * Reads the decision on a plan or confirmation from the store after a callback or timeout, neither of which decides
  * anything itself. An overdue request is expired with a conditional write and is never treated as approved.
- * While the request is open, this step sends its reminders and escalations.
+ * While the request is open, this step sends its reminders and escalations. `watch` means that it is about steps that
+ * a user runs, and that the workflow has to look at their targets.
  */
 export const readDecision = defineStep({
   id: 'read-decision',
@@ -49,19 +51,30 @@ export const readDecision = defineStep({
       // biome-ignore lint/complexity/useMathMinMax: instants are strings.
       notBefore: getEarliestRunTime(workflow.windows, runAt > now ? runAt : now),
     });
+    const hasUserSteps = getRequestedSteps(proposal) !== undefined;
+    const getDelay = (deadlines: Parameters<typeof getWaitSeconds>[0], openedAt: Instant) =>
+      Math.min(getWaitSeconds(deadlines, now), hasUserSteps ? getWatchDelay(openedAt, now) : Infinity);
+    // Looking at the targets again is harmless, and a receipt for each look would fill the incident's partition.
+    const key = keys.approvalRequest(tenant, incident, id);
+    const watched = hasUserSteps ? (await loadItem(store, schemas.approvalRequest, key))?.value : undefined;
+    if (watched?.status === 'done') return toOutput('watch');
+    if (watched && isOpen(watched) && (watched.followUps?.[0]?.at ?? watched.expiresAt) > now)
+      return toOutput('watch', getDelay(watched, watched.openedAt));
+
     const receipt = `${getStepIdempotencyKey('read-decision', input)}#${id}`;
     return commit<ApprovalStepOutput<DecisionOutcome>>(store, { tenant, incident, receipt }, async () => {
       const context = await loadRemediationContext(store, input);
       if (context.remediation.value.status === 'ended') return { output: toOutput('withdrawn') };
-      const request = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id));
+      const request = await loadItem(store, schemas.approvalRequest, key);
       // The workflow goes on to open the request. This follows a new confirmation or a stray callback.
       if (request === undefined) {
         const deadlines = planDeadlines(workflow, workflow.approvalTimeoutSeconds[proposal.plan.action.risk], now);
-        return { output: toOutput('pending', getWaitSeconds(deadlines, now)) };
+        return { output: toOutput('pending', getDelay(deadlines, now)) };
       }
+      if (request.value.status === 'done') return { output: toOutput('watch') };
       if (isOpen(request.value) && request.value.expiresAt > now)
         return {
-          output: toOutput('pending', getWaitSeconds(request.value, now)),
+          output: toOutput('pending', getDelay(request.value, request.value.openedAt)),
           ...(await buildFollowUps(store, request, { title: proposal.plan.title, now })),
         };
       const { verdict, ...changes } = await settle(store, context, request, now);
@@ -72,7 +85,7 @@ export const readDecision = defineStep({
 
 /** Acknowledges a request that was decided or is overdue. */
 async function settle(store: Store, context: RemediationContext, request: Stored<ApprovalRequest>, now: Instant) {
-  const { tenant, incident, id, confirmation, expiresAt } = request.value;
+  const { id, confirmation, expiresAt } = request.value;
   const isOverdue = isOpen(request.value);
   const settled: ApprovalRequest = { ...request.value, ...(isOverdue && { status: 'expired' }), acknowledged: true };
   const result = getResult(settled);
@@ -81,15 +94,13 @@ async function settle(store: Store, context: RemediationContext, request: Stored
       ? { verdict: result, update: planUpdates[result] }
       : followConfirmation(confirmation, settled);
   const schedule = result === 'approved' ? settled.schedule : undefined;
-  const reason = schedule ? `approved: scheduled to start ${formatSchedule(schedule)}` : update.reason;
+  const isIgnored = result === 'expired' && settled.kind === 'suggestion';
+  const ending = isIgnored ? 'nobody ran the suggested plan' : update.reason;
+  const reason = schedule ? `approved: scheduled to start ${formatSchedule(schedule)}` : ending;
   const writes = [
-    updateItem(schemas.approvalRequest, request, settled),
+    ...(await acknowledgeRequest(store, request, settled, now)),
     ...(await buildRemediationUpdate(store, context, now, { ...update, reason })),
   ];
-  // The callback is redelivered until this transaction deletes it.
-  const callback = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, deriveCallbackId(id)));
-  if (callback !== undefined) writes.push(deleteItem(callback));
-  if (isOverdue) writes.push(...(await queueFollowUpEmails(store, settled, now, 'ended')));
   if (confirmation === undefined && context.proposal.value.status !== result)
     writes.push(updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, status: result }));
   const log = [

@@ -34,6 +34,7 @@ import { triageIncident } from './triage-incident.ts';
 import { triageWithLlm } from './triage-with-llm.ts';
 import { verifyRecovery } from './verify-recovery.ts';
 import { waitForApproval } from './wait-for-approval.ts';
+import { watchUserSteps } from './watch-user-steps.ts';
 
 /** The steps that implement the Task states of the state machines. */
 export const workflowSteps = [
@@ -58,6 +59,7 @@ export const workflowSteps = [
   waitForApproval,
   readDecision,
   revalidatePreconditions,
+  watchUserSteps,
   replan,
   executePlan,
   verifyRecovery,

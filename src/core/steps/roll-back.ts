@@ -5,10 +5,18 @@ import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
 import { buildInterruption } from '../incidents/interruptions.ts';
-import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import {
+  buildConfirmationWrites,
+  buildRemediationUpdate,
+  loadRemediationContext,
+  RemediationInput,
+} from '../incidents/remediation.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 type Output = Continuation | { verdict: 'ended' | 'confirm' };
@@ -29,6 +37,26 @@ export const rollBack = defineStep({
     }));
     const result = await rollBackNextStep(ports, proposal, now);
     if (result.verdict === 'continue') return result;
+    if (result.verdict === 'ask_user')
+      return commit<Output>(store, { tenant, incident }, async () => {
+        const latest = await loadRemediationContext(store, input);
+        const verification = await loadItem(
+          store,
+          schemas.verification,
+          keys.verification(tenant, incident, proposal.id),
+        );
+        const summary = `${verification?.value.verdict === 'worse' ? 'The fix made things worse. ' : ''}Undo it yourself, because a user ran it.`;
+        const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
+        const confirmation = {
+          ...result.confirmation,
+          message: `${summary} ${toSentence(cause)}`,
+          chatMessage: summary,
+        };
+        return {
+          output: { verdict: 'confirm' },
+          writes: await buildConfirmationWrites(store, latest, now, confirmation, cause),
+        };
+      });
     if (result.verdict === 'interrupted')
       return commit<Output>(store, { tenant, incident }, async () => {
         const latest = await loadRemediationContext(store, input);

@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
+import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
+import { loadObjections } from '../approvals/objections.ts';
 import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveShortCode, isOpen } from '../approvals/requests.ts';
@@ -34,6 +35,8 @@ export const waitForApproval = defineStep({
       const proposal = context.proposal.value;
       const id = deriveCurrentRequestId(proposal);
       const { confirmation } = proposal;
+      const userSteps = getRequestedSteps(proposal);
+      const isSuggestion = userSteps !== undefined && confirmation === undefined;
       const encryptedToken = await ports.encryptor.encrypt(token, `approval:${id}`);
       const existing = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id));
       if (existing === undefined) {
@@ -57,7 +60,7 @@ export const waitForApproval = defineStep({
             ? {}
             : {
                 status: 'waiting',
-                reason: 'waiting for approval',
+                reason: isSuggestion ? 'waiting for a user to run it' : 'waiting for approval',
               },
         );
         const workflow = (await ports.settings.read(tenant, 'workflow')).value;
@@ -82,6 +85,12 @@ export const waitForApproval = defineStep({
           generation: 1,
           encryptedToken,
           acknowledged: false,
+          ...(userSteps && { userSteps }),
+          ...(isSuggestion && {
+            kind: 'suggestion',
+            requiredApprovals: 1,
+            objections: await loadObjections(ports, proposal, proposal.policy),
+          }),
           ...(confirmation && { kind: 'confirmation', confirmation }),
           // The plan already has its approvals, so one approver can answer.
           ...(confirmation && !confirmation.needsQuorum && { requiredApprovals: 1 }),
@@ -104,6 +113,7 @@ export const waitForApproval = defineStep({
             buildSystemEntry('wait-for-approval', now, 'approval_requested', id, {
               proposals: [proposal.id],
               count: 1,
+              ...(userSteps && { userSteps }),
               ...(confirmation && { question: confirmation.message }),
               ...(confirmation?.command !== undefined && { command: confirmation.command }),
               planHash: approvalRequest.planHash,
@@ -118,6 +128,8 @@ export const waitForApproval = defineStep({
         generation: existing.value.generation + 1,
         encryptedToken,
       });
+      // Watching the steps of a user renews the token every few seconds.
+      if (isOpen(existing.value) && userSteps) return { output: { approvalRequest: id }, writes: [tokenUpdate] };
       if (isOpen(existing.value))
         return {
           output: { approvalRequest: id },

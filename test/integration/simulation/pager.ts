@@ -90,5 +90,5 @@ async function findWait(
   if (status === 'waiting' && review) return { kind: 'triage_review', id };
   const operations = await loadItems(store, schemas.operation, incidentPartition(tenant, id), prefixes.operation);
   const pending = operations.find(({ value }) => value.outcome === 'pending');
-  return pending ? { kind: 'manual_step', id: pending.value.id } : (await listPendingApprovals(store, tenant))[0];
+  return pending ? { kind: 'pull_request', id: pending.value.id } : (await listPendingApprovals(store, tenant))[0];
 }

@@ -91,7 +91,7 @@ const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
     paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
   },
   suggestion: { paging: { wrapPorts: editSteps(toCommit) } },
-  manual_step: { paging: { wrapPorts: editSteps(toCommit) } },
+  pull_request: { paging: { wrapPorts: editSteps(toCommit) } },
 };
 const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({
   way,

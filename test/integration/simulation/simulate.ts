@@ -365,7 +365,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
     if (isFiring && (incident?.status === 'closed' || (incident?.status === 'recovered' && !mayRecover)))
       violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
-    if (pager?.isOverdue('manual_step')) await fixExternally(demo);
+    if (pager?.isOverdue('pull_request')) await fixExternally(demo);
     if (relapses && incident?.status === 'escalated') {
       demo.seed(scenario);
       relapses = false;

@@ -13,7 +13,7 @@ import { getField } from '../../evidence/changes/revert.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { DryRunContext, ExecutionContext, Executor, StepResult } from './executor.ts';
+import type { DryRunContext, ExecutionContext, Executor, ObserveContext, StepResult, StepState } from './executor.ts';
 
 /**
  * Changes AWS resources. Except for a function's configuration and aliases, these APIs have no conditional write, so each change reads the resource
@@ -29,6 +29,7 @@ export const awsExecutor: Executor<AwsStep> = {
       limitations: ['whether IAM and the service quotas allow the request'],
     };
   },
+  observe: observeChange,
   execute: (step, context) => applyChange(step, step.change, context),
   async rollBack(step, context) {
     const inverse = hasRollback(step) ? invertChange(step.change) : undefined;
@@ -45,6 +46,22 @@ async function findDryRunObstacle(step: AwsStep, { ports, proposal }: DryRunCont
   const account = await ports.aws.open(step.ref, 'reader', { session: proposal.id });
   const resource = await account.describe(AwsRef.parse(step.ref));
   return isSameResource(step, resource) ? findObstacle(step, step.change, resource) : describeMissing(step);
+}
+
+/** Only a change of a value shows. A new deployment or a redrive could be anybody's. */
+async function observeChange(step: AwsStep, { ports, proposal, direction }: ObserveContext): Promise<StepState> {
+  const inverse = invertChange(step.change);
+  const account = await ports.aws.open(step.ref, 'reader', { session: proposal.id });
+  const resource = await account.describe(AwsRef.parse(step.ref));
+  if (!isSameResource(step, resource)) return { is: 'stale', message: describeMissing(step) };
+  if (inverse === undefined) return { is: 'unknown' };
+  const [change, opposite] = direction === 'forward' ? [step.change, inverse] : [inverse, step.change];
+  if (findDifference(step, opposite, resource) === undefined) return { is: 'applied' };
+  const difference = findDifference(step, change, resource);
+  if (difference === undefined) return { is: 'waiting' };
+  // The command may have made a copy, such as a new version, whose name the plan could not know.
+  const isUncertain = resource.gaps.length > 0 || listChangeReferences(step.ref.kind, change).length > 0;
+  return isUncertain ? { is: 'unknown' } : { is: 'stale', message: difference };
 }
 
 async function readTarget(step: AwsStep, { ports, attribution }: ExecutionContext) {

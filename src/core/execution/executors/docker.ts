@@ -23,6 +23,18 @@ export const dockerExecutor: Executor<DockerStep> = {
       limitations: ['whether Docker accepts the request'],
     };
   },
+  async observe({ container: id, change }, { ports, direction }) {
+    const container = await ports.docker.inspect(id);
+    if (container === undefined) return { is: 'stale', message: missing };
+    if (direction === 'rollback') {
+      const isUndone =
+        change.action === 'set-memory' ? container.memoryLimitBytes === change.before : isStopped(container);
+      return { is: isUndone ? 'applied' : 'waiting' };
+    }
+    if (isApplied(change, container)) return { is: 'applied' };
+    const obstacle = findObstacle(change, container);
+    return obstacle === undefined ? { is: 'waiting' } : { is: 'stale', message: obstacle };
+  },
   execute: ({ container, change }, context) => applyChange(container, change, context),
   async rollBack({ container: id, change }, context) {
     const { ports, output } = context;

@@ -2,7 +2,7 @@ import { errorCodes, type MendgateError } from '../../../contracts/common/errors
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { executorPorts } from '../../../contracts/deployment/wiring.ts';
 import type { DryRunMethod } from '../../../contracts/remediation/dry-run.ts';
-import type { Confirmation, Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { Confirmation, OperationRecord, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, StepOutput } from '../../../contracts/remediation/step.ts';
 import type { Attribution } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
@@ -33,6 +33,18 @@ export interface ExecutionContext extends DryRunContext {
   /** Adds to the recorded output while the call is still running. It must not contain secrets. */
   reportProgress(output: StepOutput): Promise<void>;
 }
+
+/** What an executor knows when it looks at the target of a step that a user runs. It may only read. */
+export interface ObserveContext extends Pick<DryRunContext, 'proposal' | 'index'> {
+  ports: Pick<Ports, 'clusters' | 'aws' | 'docker'>;
+  direction: OperationRecord['direction'];
+}
+
+/** Whether a target shows a step. `waiting` means that the step could still run, and `stale` that it no longer can. */
+export type StepState =
+  | { is: 'applied'; output?: StepOutput }
+  | { is: 'waiting' | 'unknown' }
+  | { is: 'stale'; message: string };
 
 /** The result of one call to an executor. */
 export interface StepResult {
@@ -74,6 +86,10 @@ export interface Executor<S extends PlanStep> {
   dryRun(step: S, context: DryRunContext): Promise<StepDryRun>;
   /** Returns the question that a human must approve before the step starts, if there is one. */
   getCheckpoint?(step: S, context: DryRunContext): Promise<Confirmation | undefined>;
+  /** Returns what to tell the user who runs the step, or undefined if its condition is false. The default is its title. */
+  getInstruction?(step: S, context: DryRunContext): Promise<string | undefined>;
+  /** Looks for the change of a step that a user runs or undoes. Without it, only the user can say that they did. */
+  observe?(step: S, context: ObserveContext): Promise<StepState>;
   execute(step: S, context: ExecutionContext): Promise<StepResult>;
   /**
    * Undoes a reversible step, which may also be unfinished or never have arrived (return `already_done` then). It must

@@ -3,7 +3,6 @@ import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../../actions/credentials.ts';
-import { hasOutage } from '../../alerts/incoming.ts';
 import {
   findPullRequest,
   openPullRequest,
@@ -11,33 +10,41 @@ import {
   withdrawPullRequest,
 } from '../../planning/gitops/pull-requests.ts';
 import { openRepository } from '../../planning/gitops/repositories.ts';
-import { describeCommit } from '../../planning/managed-objects.ts';
 import { readField } from '../../planning/source-changes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { loadItem } from '../../platform/store/read.ts';
-import { schemas } from '../../platform/store/schemas.ts';
+import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepDryRun, StepResult } from './executor.ts';
-import { formatName, openForExecution } from './kubernetes/client.ts';
+import { formatName, openForExecution, readObject } from './kubernetes/client.ts';
 import { createExecutor } from './kubernetes/create-delete.ts';
 import { patchExecutor } from './kubernetes/patch.ts';
 
-const commitWaitHours = 24;
+type Position = Pick<ExecutionContext, 'proposal' | 'index'>;
+type ReadObject = Cluster['get'];
+
 const mergeWaitHours = 72;
 const syncReminderHours = 0.5;
 
 /** Changes an object through its Git source and waits until the change reaches the cluster. It never merges. */
 export const gitExecutor: Executor<GitStep> = {
   dryRun,
+  async observe(step, context) {
+    if (isImpliedStep(step)) return { is: 'applied' };
+    const isRevert = context.direction === 'rollback';
+    const { absent, original, changed } = await readLiveState(step, context, isRevert, (ref) =>
+      readObject(context, ref),
+    );
+    if (absent) return { is: 'stale', message: `${formatNames(absent)} no longer exists` };
+    return { is: (isRevert ? changed : original) ? 'waiting' : 'applied' };
+  },
   async execute(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
-    if (step.pullRequest === undefined) return waitForCommit(step, context);
+    if (step.pullRequest === undefined) return onlyUserCommits;
     return followPullRequest(step, context, await openJob(step, step.pullRequest, context));
   },
   async rollBack(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
-    if (step.pullRequest === undefined) return waitForRevert(step, context);
+    if (step.pullRequest === undefined) return onlyUserCommits;
     const job = await openJob(step, step.pullRequest, context);
     const fix = await withdrawPullRequest(job);
     if (fix === undefined) return { outcome: 'already_done', message: 'no pull request was opened' };
@@ -45,6 +52,8 @@ export const gitExecutor: Executor<GitStep> = {
     return followPullRequest(step, context, { ...job, isRevert: true });
   },
 };
+
+const onlyUserCommits: StepResult = { outcome: 'refused', message: 'only a user can commit this change' };
 
 const leaveToSync = ({ manager, ref }: GitStep): StepResult => ({
   outcome: 'done',
@@ -78,12 +87,13 @@ async function openJob(step: GitStep, planned: PlannedPullRequest, context: Exec
   const { ports, proposal, index } = context;
   const { git } = await openRepository(ports, proposal.tenant, planned.repository);
   const holders = listGroup(step, context).filter(({ changes }) => hasPlaceholder(changes));
-  const objects = holders.length > 0 ? (await readLive(holders, context)).filter((live) => live !== undefined) : [];
+  const objects =
+    holders.length > 0 ? (await readLive(holders, readAsExecutor(context))).filter((live) => live !== undefined) : [];
   return { git, parser: ports.parser, planned, proposal, index, isRevert: false, objects };
 }
 
 /** Lists a step and those whose changes are in its commit. */
-const listGroup = (step: GitStep, { proposal, index }: ExecutionContext): GitStep[] => [
+const listGroup = (step: GitStep, { proposal, index }: Position): GitStep[] => [
   step,
   ...proposal.plan.steps
     .filter((other) => other.type === 'git.change')
@@ -92,20 +102,22 @@ const listGroup = (step: GitStep, { proposal, index }: ExecutionContext): GitSte
 
 const formatNames = (steps: readonly GitStep[]): string => steps.map(({ ref }) => formatName(ref)).join(', ');
 
-async function readLive(steps: readonly GitStep[], context: ExecutionContext) {
-  const { cluster } = await openForExecution(context);
-  return Promise.all(steps.map(({ ref }) => cluster.get(ref)));
-}
+const readAsExecutor =
+  (context: ExecutionContext): ReadObject =>
+  async (ref) =>
+    (await openForExecution(context)).cluster.get(ref);
+
+const readLive = (steps: readonly GitStep[], read: ReadObject) => Promise.all(steps.map(({ ref }) => read(ref)));
 
 /**
  * Groups the objects of a commit by their state. Any new value counts as `changed`, because a reviewer may have chosen
  * another one. Verification judges the result.
  */
-async function readLiveState(step: GitStep, context: ExecutionContext, isRevert = false) {
+async function readLiveState(step: GitStep, context: Position, isRevert: boolean, read: ReadObject) {
   const all = listGroup(step, context);
   // Without pruning, a restored object stays after a revert.
   const steps = isRevert && !all.every(createsObject) ? all.filter((item) => !createsObject(item)) : all;
-  const objects = (await readLive(steps, context)).map((live) => live && redactConfigMap(live));
+  const objects = (await readLive(steps, read)).map((live) => live && redactConfigMap(live));
   return Object.groupBy(steps, (item, index) => {
     const live = objects[index];
     if (createsObject(item)) return live === undefined ? 'original' : 'changed';
@@ -123,7 +135,7 @@ function enterStage({ output, now }: ExecutionContext, stage: string) {
 }
 
 async function followPullRequest(step: GitStep, context: ExecutionContext, job: PullRequestJob): Promise<StepResult> {
-  const { absent = [] } = await readLiveState(step, context);
+  const { absent = [] } = await readLiveState(step, context, false, readAsExecutor(context));
   const isAbsent = absent.length > 0;
   const gone = `${formatNames(absent)} no longer exists`;
   const { hours, output } = enterStage(context, job.isRevert ? 'revert review' : 'review');
@@ -154,7 +166,7 @@ async function waitForSync(
   url: string,
   isRevert: boolean,
 ): Promise<StepResult> {
-  const { absent, original, changed } = await readLiveState(step, context, isRevert);
+  const { absent, original, changed } = await readLiveState(step, context, isRevert, readAsExecutor(context));
   const waiting = absent ?? (isRevert ? changed : original);
   if (waiting === undefined)
     return {
@@ -168,41 +180,4 @@ async function waitForSync(
     return { ...pending, message: `${url} was merged; waiting for ${step.manager} to sync` };
   const message = `${url} was merged, but ${formatNames(waiting)} has not been updated: sync ${step.manager} and check what it renders`;
   return { ...pending, message, notice: output.stage };
-}
-
-async function waitForCommit(step: GitStep, context: ExecutionContext): Promise<StepResult> {
-  const { ports, proposal } = context;
-  const { absent, original } = await readLiveState(step, context);
-  if (absent) return { outcome: 'refused', message: `${formatNames(absent)} no longer exists` };
-  if (original === undefined) return { outcome: 'done', message: `${formatName(step.ref)} was updated` };
-  const name = formatNames(original);
-  const incident = await loadItem(ports.store, schemas.incident, keys.incident(proposal.tenant, proposal.incident));
-  const isForAlerts = proposal.plan.verification.type !== 'none';
-  // Later steps depend on the patch, so only the last one may end without it.
-  if (isForAlerts && incident !== undefined && incident.value.alerts > 0 && !hasOutage(incident.value))
-    return {
-      outcome: context.index === proposal.plan.steps.length - 1 ? 'already_done' : 'refused',
-      message: 'the alerts resolved without the patch',
-    };
-  const { hours, output } = enterStage(context, 'commit');
-  if (hours >= commitWaitHours)
-    return { outcome: 'refused', message: `the patch did not reach ${name} within ${commitWaitHours} hours` };
-  return {
-    outcome: 'pending',
-    message: `in the source of ${step.manager}, ${describeCommit(proposal.plan, listGroup(step, context))}`,
-    notice: output.stage,
-    output,
-  };
-}
-
-async function waitForRevert(step: GitStep, context: ExecutionContext): Promise<StepResult> {
-  const { changed } = await readLiveState(step, context, true);
-  if (changed === undefined)
-    return { outcome: 'already_done', message: `${formatName(step.ref)} does not have the change` };
-  const name = formatNames(changed);
-  const { hours, output } = enterStage(context, 'revert');
-  const message = `revert the change to ${name} in the source of ${step.manager}`;
-  return hours >= commitWaitHours
-    ? { outcome: 'refused', message }
-    : { outcome: 'pending', message, notice: output.stage, output };
 }

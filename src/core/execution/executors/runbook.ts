@@ -32,7 +32,7 @@ export function isSkippable(plan: Plan, { topic }: Confirmation): boolean {
   return !reference.test(JSON.stringify([later.filter((next) => !guard.test(next.if ?? '')), plan.verification]));
 }
 
-/** Runs the commands of a runbook over their connections, and pauses at its checkpoints and manual steps. */
+/** Runs the commands of a runbook over their connections, and pauses at its checkpoints. */
 export const runbookExecutor: Executor<RunbookPlanStep> = {
   // The guard and the connection were checked when the plan was compiled, and are again before each command.
   dryRun: async ({ title, connection }) => ({
@@ -41,19 +41,23 @@ export const runbookExecutor: Executor<RunbookPlanStep> = {
     limitations: connection ? ['whether the runbook commands and their rollbacks work'] : [],
   }),
 
+  getInstruction: async (step, { ports, proposal }) => describeStep(step, await loadVariables(ports.store, proposal)),
+
   async getCheckpoint(step, { ports, proposal, index }) {
-    const { checkpoint, manual, name } = step.definition;
-    if (!checkpoint && manual === undefined) return undefined;
+    if (!step.definition.checkpoint) return undefined;
     const variables = await loadVariables(ports.store, proposal);
-    if (isSkipped(step, variables)) return undefined;
-    const note = manual ?? (typeof checkpoint === 'string' ? checkpoint : '');
-    const detail = normalizeLine(redactText(renderText(note, createResolver(variables))), 4000);
-    const question = detail.startsWith(name) ? detail : `${name}. ${detail}`.trim();
-    if (manual !== undefined) return ask(index, `Manual step: ${question}`, 'Done: continue');
+    const question = describeStep(step, variables);
+    if (question === undefined) return undefined;
     const command = bind(step);
     const text = command ? (await prepareCommand(ports, proposal, command, variables)).text : step.preview;
     const location = command ? ` on ${command.connection.name} (${command.connection.address})` : '';
-    return { ...ask(index, `Checkpoint${location}: ${question}`, 'Run this step'), command: text };
+    return {
+      topic: getCheckpointTopic(index),
+      message: `Checkpoint${location}: ${question}`,
+      command: text,
+      approved: { label: 'Run this step', next: 'execute' },
+      ...stopChoices,
+    };
   },
 
   async execute(step, context) {
@@ -82,12 +86,14 @@ const bind = ({ definition, connection, effect }: RunbookPlanStep): BoundCommand
 const isSkipped = ({ definition }: RunbookPlanStep, variables: Variables): boolean =>
   definition.if !== undefined && !isTrue(definition.if, createResolver(variables));
 
-const ask = (index: number, message: string, label: string): Confirmation => ({
-  topic: getCheckpointTopic(index),
-  message,
-  approved: { label, next: 'execute' },
-  ...stopChoices,
-});
+/** Returns a step's name with its instruction or the note of its checkpoint, or undefined if its condition is false. */
+function describeStep(step: RunbookPlanStep, variables: Variables): string | undefined {
+  if (isSkipped(step, variables)) return undefined;
+  const { checkpoint, manual, name } = step.definition;
+  const note = manual ?? (typeof checkpoint === 'string' ? checkpoint : '');
+  const detail = normalizeLine(redactText(renderText(note, createResolver(variables))), 4000);
+  return detail.startsWith(name) ? detail : `${name}. ${detail}`.trim();
+}
 
 async function runCommand(command: BoundCommand, variables: Variables, context: ExecutionContext): Promise<StepResult> {
   const { ports, proposal, attempt, output, reportProgress } = context;

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { hasRollback } from '../../../contracts/remediation/step.ts';
+import { hasLastingEffect, hasRollback, isUserStep } from '../../../contracts/remediation/step.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { hasEndedByItself } from './credit.ts';
 import { recheckSeconds } from './schedule.ts';
@@ -21,6 +21,8 @@ export function concludeVerification(plan: Plan, verification: Verification): Co
       if (reason !== 'other_fault') return keep(message, 'it ended part of the problem');
       return { next: 'close', update: { ...toRecovered(plan, verification), outcome: 'kept' }, mayRecover: true };
     case 'no_effect':
+      // Waiting for a user to undo it would delay the next fix.
+      if (plan.steps.some((step) => isUserStep(step) && hasLastingEffect(step))) return keep(message, 'a user ran it');
       // A second fault can hide the gain of a restored state.
       return plan.isRestore ? keep(message, 'it restored a state that has worked') : rollBack(plan, verification);
     case 'worse':
@@ -57,7 +59,9 @@ const keep = (message: string, why: string): Conclusion => ({
   update: { outcome: 'kept', reason: `${message} The fix stays, because ${why}.` },
 });
 
-function rollBack({ steps }: Plan, { verdict, message, isRollbackSafe }: Verification): Conclusion {
+function rollBack(plan: Plan, { verdict, message, isRollbackSafe }: Verification): Conclusion {
+  // A user is asked to undo their own steps in any case.
+  const steps = plan.steps.filter((step) => !isUserStep(step));
   const isDoubtful = !isRollbackSafe && steps.some(hasRollback);
   if (!isDoubtful && !steps.some((step) => step.confirmRollback))
     return { next: 'roll_back', update: { reason: message } };

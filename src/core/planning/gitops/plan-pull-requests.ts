@@ -18,6 +18,7 @@ import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { checkPlan } from '../check-plan.ts';
 import {
+  assignCommitters,
   assignRestarts,
   formatObjects,
   isInPodTemplate,
@@ -75,6 +76,7 @@ export async function attachPullRequests(
     else addPullRequest(plan, source, found);
   }
   assignRenderedRestarts(plan);
+  plan.steps = assignCommitters(plan.steps);
   return { ...proposal, plan, planHash: computePlanHash(plan), editQuestion };
 }
 
@@ -112,6 +114,7 @@ export async function attachSuggestedEdit(
     addPullRequest(plan, source, found);
     plan.solution = plan.solution.replace(describeRefusal(source.group, question.problem), '');
     assignRenderedRestarts(plan);
+    plan.steps = assignCommitters(plan.steps);
   } catch {
     plan.solution += ' An LLM suggested an edit, which could not be proven and is not used.';
   }

@@ -11,6 +11,7 @@ import {
   type SourcedCall,
 } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import { leaveToUser } from '../../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -134,9 +135,10 @@ async function compileStep(step: RunbookStep, context: Context): Promise<Part[]>
   if (step.if !== undefined && !readsSteps(step.if) && !isTrue(step.if, context.resolve)) return [];
   if (step.uses !== undefined) return [await compileAction(step.uses, step, context)];
   if (step.manual === undefined) return [await compileCommand(step, context, step.waitSeconds !== undefined)];
+  const instruction = readsSteps(step.manual) ? step.manual : renderText(step.manual, context.resolve);
   return [
     {
-      steps: [buildPause(`Manual: ${step.name}`, step, step.manual, context)],
+      steps: [leaveToUser(buildPause(step.name, step, instruction, context), 'the runbook leaves it to a person')],
       preview: `# Manual: ${normalizeLine(step.manual, 300)}`,
     },
   ];

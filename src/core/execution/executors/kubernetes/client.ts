@@ -1,9 +1,10 @@
 import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
+import type { KubeObject, ObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
-import type { DryRunContext, ExecutionContext } from '../executor.ts';
+import type { DryRunContext, ExecutionContext, ObserveContext } from '../executor.ts';
 
 /** A cluster client and the options for its writes. */
 export interface ClusterWriter {
@@ -25,6 +26,12 @@ export async function openForExecution({ ports, proposal, attribution }: Executi
     cluster: await ports.clusters.open(requireCluster(proposal), 'executor', attribution),
     options: { dryRun: false, manager: formatOwnManager(proposal.id) },
   };
+}
+
+/** Reads an object of the plan's cluster with the reader identity. */
+export async function readObject({ ports, proposal }: ObserveContext, ref: ObjectRef): Promise<KubeObject | undefined> {
+  const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
+  return cluster.get(ref);
 }
 
 /** Lists the steps that run before this one. A dry run does not see their changes. */

@@ -6,7 +6,7 @@ import { templateKinds } from '../../../actions/workloads/workload.ts';
 import { dryRunPod } from '../../../planning/dry-run.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepResult } from '../executor.ts';
-import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution } from './client.ts';
+import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution, readObject } from './client.ts';
 
 /** Tells an object that a plan created from one of the same name that someone else did. */
 const proposalAnnotation = 'mendgate.io/proposal';
@@ -33,6 +33,17 @@ export const createExecutor: Executor<CreateStep> = {
       warnings: [...warnings, ...pod.warnings],
       limitations: hasRollback(step) ? [`whether ${name} can be deleted again: it does not exist yet`] : [],
     };
+  },
+
+  async observe({ ref }, context) {
+    const object = await readObject(context, ref);
+    if (context.direction === 'rollback') return { is: object === undefined ? 'applied' : 'waiting' };
+    // An object that an earlier step deletes is not the new one.
+    const isOld = context.proposal.plan.steps.some(
+      (step) => step.type === 'kubernetes.delete' && step.uid === object?.metadata.uid,
+    );
+    if (object === undefined || isOld) return { is: 'waiting' };
+    return { is: 'applied', output: { contentHash: hashContent(object) } };
   },
 
   async execute(step, context) {
@@ -72,6 +83,13 @@ export const deleteExecutor: Executor<DeleteStep> = {
       },
     };
   },
+  async observe({ ref, uid, contentHash }, context) {
+    const object = await readObject(context, ref);
+    if (object?.metadata.uid !== uid || object.metadata.deletionTimestamp) return { is: 'applied' };
+    const edit = describeEdit(ref, object, contentHash);
+    return edit === undefined ? { is: 'waiting' } : { is: 'stale', message: edit };
+  },
+
   execute: deleteObject,
 };
 

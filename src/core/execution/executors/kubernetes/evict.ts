@@ -2,7 +2,7 @@ import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { EvictStep } from '../../../../contracts/remediation/step.ts';
 import { type Executor, isResultUnknown, type StepResult } from '../executor.ts';
-import { type ClusterWriter, openForDryRun, openForExecution } from './client.ts';
+import { type ClusterWriter, openForDryRun, openForExecution, readObject } from './client.ts';
 
 /** An unreachable kubelet never confirms that a pod has stopped. Compare `kubectl drain --skip-wait-for-delete-timeout`. */
 const maxOverdueSeconds = 60;
@@ -23,6 +23,14 @@ export const evictExecutor: Executor<EvictStep> = {
       warnings,
       limitations: ['whether any replacement pods can be scheduled and become ready'],
     };
+  },
+
+  async observe({ pods }, context) {
+    for (const { namespace, name, uid } of pods) {
+      const live = await readObject(context, { kind: 'Pod', namespace, name });
+      if (live?.metadata.uid === uid && !live.metadata.deletionTimestamp) return { is: 'waiting' };
+    }
+    return { is: 'applied' };
   },
 
   async execute({ pods }, context) {

@@ -5,11 +5,18 @@ import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
-import { canRollBack, changesPodTemplate, guardRollback, isPatchApplied } from '../../../actions/patch.ts';
+import {
+  canRollBack,
+  changesPodTemplate,
+  guardRollback,
+  isPatchApplied,
+  passesPatchTests,
+} from '../../../actions/patch.ts';
 import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isOwner } from '../../../evidence/cluster/workloads/ownership.ts';
 import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
 import { dryRunPod, validateRollback } from '../../../planning/dry-run.ts';
+import type { ObserveContext, StepState } from '../executor.ts';
 import {
   type DryRunContext,
   type ExecutionContext,
@@ -25,12 +32,14 @@ import {
   listEarlierSteps,
   openForDryRun,
   openForExecution,
+  readObject,
 } from './client.ts';
 import { isAppliedByHelm, returnFieldsToHelm } from './helm-ownership.ts';
 
 /** Applies guarded JSON Patches. After a lost response, the live object shows whether the patch arrived. */
 export const patchExecutor: Executor<PatchStep> = {
   dryRun: dryRunPatch,
+  observe: observePatch,
   execute: (step, context) => applyPatch(step, context, 'forward'),
   async rollBack(step, context) {
     const result = await applyPatch(step, context, 'rollback');
@@ -103,6 +112,16 @@ async function checkPreviousTemplate(
     if (isResultUnknown(error)) throw error;
     return [`the current template is not admitted, so no pod could be created after a rollback: ${error.message}`];
   }
+}
+
+async function observePatch(stored: PatchStep, context: ObserveContext): Promise<StepState> {
+  const name = formatName(stored.ref);
+  const live = await readObject(context, stored.ref);
+  if (live?.metadata.uid !== stored.uid) return { is: 'stale', message: `${name} was deleted or replaced` };
+  const step = restoreCredentials(stored, live);
+  if (isPatchApplied(live, step, context.direction)) return { is: 'applied' };
+  const canRun = context.direction === 'forward' ? passesPatchTests(live, step.patch) : canRollBack(live, step);
+  return canRun ? { is: 'waiting' } : { is: 'stale', message: `${name} was edited in another way` };
 }
 
 async function applyPatch(

@@ -10,7 +10,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
-import { hasRollback, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/preview.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
@@ -19,6 +19,7 @@ import { applyChanges, canRollBack, isPatchApplied } from '../../../actions/patc
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
+import { isSameObject } from '../../../execution/executors/kubernetes/client.ts';
 import { isCreatedByPlan } from '../../../execution/executors/kubernetes/create-delete.ts';
 import { computeBlastRadius } from '../../../planning/blast-radius.ts';
 import { toSteps } from '../../../planning/build-plan.ts';
@@ -86,7 +87,8 @@ function buildUndoPlan(
   const others = undoable.flatMap(({ step }) => buildSwappedStep(step) ?? []);
   const steps = toSteps({ writes, steps: others.map(({ step }) => step) }, 'history').map((step, index) => {
     const { contentHash } = writes[index] ?? {};
-    return { ...step, ...(contentHash && { contentHash }) };
+    const byUser = undoable.find((item) => isSameObject(item.step.ref, step.ref))?.step.byUser;
+    return { ...step, ...(contentHash && { contentHash }), ...(byUser && { byUser }) };
   });
   if (steps.length === 0) return { refused: 'its changes are no longer in effect' };
   const remaining = applied.filter((item) => !canUndo(item)).map(({ step }) => `"${step.title}"`);
@@ -135,7 +137,8 @@ function buildUndoWrites(
     if ('refused' in found) return found;
     const name = formatResource(step.ref);
     if (step.type === 'kubernetes.create') {
-      const deletion = buildDeletion(fix, found.object, name, record.output.contentHash);
+      const isOwn = isUserStep(planned) || isCreatedByPlan(found.object, { proposal: fix });
+      const deletion = buildDeletion(found.object, name, isOwn ? record.output.contentHash : undefined);
       if ('refused' in deletion) return deletion;
       writes.push(deletion);
       continue;
@@ -156,15 +159,10 @@ const refuseEdited = (name: string): ActionRefusal => ({
 });
 
 /** Deletes an object that the fix created. The executor compares its content with `contentHash`. */
-function buildDeletion(
-  fix: Proposal,
-  object: KubeObject,
-  name: string,
-  contentHash: unknown,
-): InverseWrite | ActionRefusal {
+function buildDeletion(object: KubeObject, name: string, contentHash: unknown): InverseWrite | ActionRefusal {
   const manager = findResourceManager(object);
   if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
-  if (!isCreatedByPlan(object, { proposal: fix }) || typeof contentHash !== 'string') return refuseEdited(name);
+  if (typeof contentHash !== 'string') return refuseEdited(name);
   return { verb: 'delete', object: redactConfigMap(object), contentHash };
 }
 

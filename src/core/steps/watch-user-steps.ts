@@ -1,0 +1,183 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
+import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
+import { loadObjections } from '../approvals/objections.ts';
+import { acknowledgeRequest } from '../approvals/outbox.ts';
+import { isOpen } from '../approvals/requests.ts';
+import { prepareLocks } from '../execution/locks.ts';
+import { buildResult, getPollDelay } from '../execution/operations.ts';
+import { concludeUserSteps, listRequestedSteps, observeSteps, type UserStepResults } from '../execution/user-steps.ts';
+import { createCheckContext } from '../execution/verification/context.ts';
+import { startVerification } from '../execution/verification/measure.ts';
+import {
+  buildRemediationUpdate,
+  loadRemediationContext,
+  type RemediationContext,
+  RemediationInput,
+} from '../incidents/remediation.ts';
+import { combine, type Transition } from '../incidents/transitions.ts';
+import { decideAgain } from '../learning/track-record.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, type ChangeSet, commit, readReceipt } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { getProposalFacts } from '../policy/facts.ts';
+import { defineStep, type StepPorts } from './step.ts';
+
+const id = 'watch-user-steps';
+
+/**
+ * - `wait`: the request is open, or has yet to be opened.
+ * - `continue`: a user has reported a change that does not show yet.
+ * - `changed`: a suggestion is stale, and is planned again.
+ */
+type Output = { verdict: 'wait' | 'execute' | 'roll_back' | 'changed' } | { verdict: 'continue'; waitSeconds: number };
+
+/**
+ * Looks at the targets of the steps that a user is asked to run, with the reader's identity. It records the steps once
+ * they show or are reported, and withdraws those that have become stale. Before a plan is suggested, it measures the
+ * baseline for verification, because a user can run the plan at any moment.
+ */
+export const watchUserSteps = defineStep({
+  id,
+  name: 'Watch user steps',
+  input: RemediationInput,
+  async run(ports, input): Promise<Output> {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    const initial = await loadRemediationContext(store, input);
+    const proposal = initial.proposal.value;
+    const requestId = deriveCurrentRequestId(proposal);
+    const scope = { tenant, incident, receipt: `${id}#${requestId}` };
+    const ended = await readReceipt<Output>(store, scope);
+    if (ended !== undefined) return ended;
+
+    const key = keys.approvalRequest(tenant, incident, requestId);
+    const request = await loadItem(store, schemas.approvalRequest, key);
+    const userSteps = getRequestedSteps(proposal);
+    if (request === undefined || userSteps === undefined) {
+      await storeBaseline(ports, initial, now);
+      return { verdict: 'wait' };
+    }
+    const { status, report } = request.value;
+    // The workflow goes on to read a decision that has just been made.
+    if (!isOpen(request.value) && status !== 'done') return { verdict: 'wait' };
+
+    const { alerts, resolvedAlerts = 0 } = initial.incident.value;
+    const conclusion = concludeUserSteps({
+      steps: listRequestedSteps(proposal.plan, userSteps),
+      states: await observeSteps(userSteps, { ports, proposal }),
+      report,
+      hasResolved: request.value.kind === 'suggestion' && alerts > 0 && resolvedAlerts >= alerts,
+      now,
+    });
+    if (conclusion === undefined && report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
+    if (conclusion === undefined) {
+      await updateObjections(ports, initial, request, now);
+      return { verdict: 'wait' };
+    }
+    return commit<Output>(store, scope, async () => {
+      const latest = await requireItem(store, schemas.approvalRequest, key, `approval request ${requestId}`);
+      if (latest.value.status !== status) throw answeredError();
+      const context = await loadRemediationContext(store, input);
+      return latest.value.kind === 'suggestion' && !conclusion.hasStarted && conclusion.problem !== undefined
+        ? buildWithdrawal(store, context, latest, conclusion.problem, now)
+        : buildResults(store, context, latest, { ...conclusion, userSteps }, now);
+    });
+  },
+});
+
+const answeredError = () =>
+  new MendgateError('Contended', 'a user answered the request while its steps were checked', 'Check them again.');
+
+async function storeBaseline(ports: StepPorts<typeof id>, context: RemediationContext, now: Instant): Promise<void> {
+  const proposal = context.proposal.value;
+  const { tenant, incident } = proposal;
+  const key = keys.verification(tenant, incident, proposal.id);
+  if (await ports.store.get(key)) return;
+  const settings = (await ports.settings.read(tenant, 'recovery')).value;
+  const baseline = await startVerification(createCheckContext(ports, proposal, now), context.incident.value, settings);
+  // If a concurrent attempt finished first, its baseline stays.
+  await ports.store.write([createItem(schemas.verification, key, baseline)]);
+}
+
+/** A freeze can begin, and the policy can change, while a suggestion is open. */
+async function updateObjections(
+  ports: StepPorts<typeof id>,
+  context: RemediationContext,
+  request: Stored<ApprovalRequest>,
+  now: Instant,
+): Promise<void> {
+  if (request.value.kind !== 'suggestion') return;
+  const proposal = context.proposal.value;
+  const policy = await decideAgain(ports, proposal, { facts: getProposalFacts(context), now });
+  const objections = await loadObjections(ports, proposal, policy);
+  if (isJsonEqual(objections, request.value.objections)) return;
+  // After a conflict, the next look tries again.
+  await ports.store.write([updateItem(schemas.approvalRequest, request, { ...request.value, objections })]);
+}
+
+async function buildWithdrawal(
+  store: Store,
+  context: RemediationContext,
+  request: Stored<ApprovalRequest>,
+  reason: string,
+  now: Instant,
+): Promise<ChangeSet<Output>> {
+  const { proposal } = context;
+  return {
+    output: { verdict: 'changed' },
+    writes: [
+      ...(await acknowledgeRequest(store, request, { status: 'superseded', withdrawnBecause: reason }, now)),
+      updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated', lapse: reason }),
+      ...(await buildRemediationUpdate(store, context, now, { status: 'planning', reason })),
+    ],
+    log: [buildSystemEntry(id, now, 'plan_invalidated', proposal.value.id, { message: reason })],
+  };
+}
+
+/** Records the steps as Mendgate's own are recorded, so that all that follows is the same for both. */
+async function buildResults(
+  store: Store,
+  context: RemediationContext,
+  request: Stored<ApprovalRequest>,
+  { results, hasStarted, problem, userSteps }: UserStepResults & { userSteps: UserSteps },
+  now: Instant,
+): Promise<ChangeSet<Output>> {
+  const proposal = context.proposal.value;
+  const { direction, positions } = userSteps;
+  const { kind, report } = request.value;
+  const isSuggestion = kind === 'suggestion';
+  const operations = results.map((result, order) => {
+    // No step of Mendgate depends on one that was left out of a suggestion, so the rest is verified.
+    const outcome = isSuggestion && result.outcome === 'refused' ? 'not_needed' : result.outcome;
+    return buildResult({ proposal, index: positions[order] ?? 0, direction }, { ...result, outcome }, id, now);
+  });
+  const isDone = problem === undefined || (isSuggestion && hasStarted);
+  const ending = isDone ? ({ status: 'done' } as const) : ({ status: 'withdrawn', withdrawnBecause: problem } as const);
+  const isUnreported = isDone && report === undefined;
+  return {
+    output: { verdict: direction === 'forward' ? 'execute' : 'roll_back' },
+    ...combine(
+      {
+        writes: await acknowledgeRequest(store, request, ending, now),
+        log: isUnreported
+          ? [buildSystemEntry(id, now, 'steps_observed', request.value.id, { proposal: proposal.id })]
+          : [],
+      },
+      ...operations,
+      isSuggestion ? await buildStart(store, context, now) : {},
+    ),
+  };
+}
+
+/** The change is made whether or not its locks are free. With them, no other plan disturbs its verification. */
+async function buildStart(store: Store, context: RemediationContext, now: Instant): Promise<Partial<Transition>> {
+  const locks = await prepareLocks(store, context.proposal.value);
+  const update = await buildRemediationUpdate(store, context, now, { status: 'running', reason: 'run by a user' });
+  return { writes: [...update, ...('writes' in locks ? locks.writes : [])] };
+}
