@@ -28,7 +28,7 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
 export const RiskLabel = ({ risk }: { risk: ShownRisk }): ReactNode => (
   <Badge color={risk === 'low' ? 'severity-neutral' : severityColors[risk]}>{risk} risk</Badge>
 );
-const safetyColors = { routine: 'severity-neutral', not_checked: 'severity-low', danger: 'severity-critical' } as const;
+const safetyColors = { routine: 'severity-neutral', review: 'severity-neutral', danger: 'severity-critical' } as const;
 /** Badge for what the safety check knows about a plan. */
 export const SafetyLabel = ({ level }: { level: SafetyLevel }): ReactNode => (
   <Badge color={safetyColors[level]}>{safetyLevelLabels[level]}</Badge>

@@ -2,9 +2,10 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import type { ReactNode } from 'react';
 import type { Entry, PlanContext, Section } from '../../src/contracts/decision/section.ts';
+import { formatStep } from '../../src/contracts/decision/steps.ts';
 import { describeDecision } from '../../src/contracts/decision/view.ts';
 import { Diff } from '../components/diff.tsx';
-import { RiskLabel, SafetyLabel } from '../components/labels.tsx';
+import { SafetyLabel } from '../components/labels.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
 
@@ -23,14 +24,12 @@ const maxLineLength = 20_000;
 export function DecisionView({ context, title, isWide, diffLabel = 'Proposed change' }: DecisionViewProps): ReactNode {
   // The plan's details list what the dry run did not cover.
   const dryRun = context.dryRun && { ...context.dryRun, limitations: [] };
-  const { level, risk, confidence, sections } = describeDecision({ ...context, dryRun });
+  const { level, sections } = describeDecision({ ...context, dryRun });
   return (
     <div className={isWide ? 'mg-decision mg-decision-wide' : 'mg-decision'}>
       <div className="mg-plan-title">
         {title}
         <SafetyLabel level={level} />
-        <RiskLabel risk={risk} />
-        {confidence && <Box color="text-body-secondary">{confidence}</Box>}
       </div>
       {sections.map((section) => (
         <div key={section.id} data-section={section.id}>
@@ -46,7 +45,7 @@ export function DecisionView({ context, title, isWide, diffLabel = 'Proposed cha
 }
 
 /** Only a warning or a teammate's remark gets a colored box. */
-function EntryView({ entry: { label, lines, hint, level, remark, isBackground } }: { entry: Entry }): ReactNode {
+function EntryView({ entry: { label, lines, level, remark, isBackground } }: { entry: Entry }): ReactNode {
   // A warning or a fact can quote a value, whose backticks the approver must see.
   const Text = level === 'info' || isBackground ? Message : InlineText;
   const body = [...lines.entries()].map(([position, text]) => (
@@ -58,7 +57,6 @@ function EntryView({ entry: { label, lines, hint, level, remark, isBackground } 
     return (
       <div className="mg-decision-alert">
         <Alert type={level} header={label}>
-          {hint && <p>{hint}</p>}
           {body}
         </Alert>
       </div>
@@ -84,11 +82,18 @@ function EntryView({ entry: { label, lines, hint, level, remark, isBackground } 
 /** Shows a plan's diff or commands, and its steps if they say more. */
 function Changes({ section, diffLabel }: { section: Section; diffLabel: string }): ReactNode {
   const { steps = [], changes = [] } = section;
-  const showsSteps = !changes.some(({ hasSteps }) => hasSteps) && steps.length > Math.min(1, changes.length);
+  const showsSteps = steps.length > Math.min(1, changes.length) || steps.some(({ isReference }) => !isReference);
   if (!showsSteps && changes.length === 0) return null;
   return (
     <div className="mg-changes">
-      {showsSteps && <TextBlock text={steps.join('\n')} label="Steps" />}
+      {showsSteps && (
+        <TextBlock
+          text={steps
+            .flatMap((step) => [formatStep(step, steps), (!step.isReference && step.command) || []].flat())
+            .join('\n')}
+          label="Steps"
+        />
+      )}
       {changes.map(({ label, text, isDiff }) =>
         isDiff ? (
           <Diff key={label} diff={text} label={diffLabel} />

@@ -29,21 +29,19 @@ export const isBarredAuthor = ({ submittedBy, askedBy = [], singleApprover }: Ap
   [submittedBy, ...askedBy].includes(user) && singleApprover !== user;
 
 /** Returns an incident's unexpired pending approval requests with their plans, highest risk first. */
-export function listPendingApprovals(details: IncidentDetails, now: string): ApprovalDetails[] {
+export function listPendingApprovals(details: IncidentDetails, now: string, viewer?: string): ApprovalDetails[] {
   return details.approvalRequests
     .flatMap((request): ApprovalDetails[] => {
       const proposal = details.proposals.find((item) => item.id === request.proposal);
       const isPending = (request.status === 'pending' || request.status === 'info_needed') && request.expiresAt > now;
       if (!isPending || proposal === undefined) return [];
       return [
-        toApprovalDetails(
-          request,
-          proposal,
-          details.incident,
-          details.overview.done,
-          details.operations,
-          details.decisions,
-        ),
+        toApprovalDetails(request, proposal, details.incident, {
+          done: details.overview.done,
+          operations: details.operations,
+          decisions: details.decisions,
+          viewer,
+        }),
       ];
     })
     .toSorted(

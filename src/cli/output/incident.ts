@@ -137,7 +137,7 @@ function findPlan({ incident, proposals, approvalRequests, operations, decisions
   if (proposal === undefined) return undefined;
   const request = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return {
-    context: request ? toApprovalDetails(request, proposal, incident, [], operations, decisions) : proposal,
+    context: request ? toApprovalDetails(request, proposal, incident, { operations, decisions }) : proposal,
     choices: request && { ...proposal, alternatives: proposal.alternatives ?? [], code: request.code },
     operations: operations.filter((item) => item.proposal === id),
   };

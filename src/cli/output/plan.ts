@@ -19,7 +19,7 @@ import {
   type OperationRecord,
   skipChoice,
 } from '../../contracts/remediation/remediation.ts';
-import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
+import { type SafetyWarning, safetyLevelLabels } from '../../contracts/remediation/safety.ts';
 import { formatEvidence } from './finding.ts';
 import {
   type Block,
@@ -32,7 +32,8 @@ import {
   toBlocks,
 } from './screen.ts';
 import { shortenDiff } from './short-diff.ts';
-import { colorize, colorizeDiff, riskStyle } from './terminal.ts';
+import { listStepBlocks } from './steps.ts';
+import { colorize, colorizeDiff } from './terminal.ts';
 
 /** Formats what an approver can do besides approving the plan: answer a question, supply values or pick an alternative. */
 export function formatChoices(
@@ -117,7 +118,7 @@ export function listShortPlanBlocks(
   const { values = [], others: warnings = [] } = Object.groupBy(plan.warnings ?? [], (warning) =>
     plan.diff !== '' && isAboutValue(warning) ? 'values' : 'others',
   );
-  const count = `Not checked: Mendgate cannot tell whether ${formatCount(values.length, 'changed value')} ${values.length === 1 ? 'is' : 'are'} safe.`;
+  const count = `To review: Mendgate cannot tell whether ${formatCount(values.length, 'changed value')} ${values.length === 1 ? 'is' : 'are'} safe.`;
   const blocks = listPlanBlocks({ ...context, plan: { ...plan, warnings, diff: shortenDiff(plan) } }, options);
   const end = blocks.findLastIndex(({ name }) => ['Diff', 'Preview', 'Warning'].includes(name)) + 1;
   blocks.splice(end, 0, ...toBlocks('Warning', values.length > 0 ? [count] : [], options));
@@ -130,7 +131,7 @@ export function listShortPlanBlocks(
 
 /** Names what a summary does not say about a plan that has not started. `Fix` would put a diff into words. */
 export const listPendingSections = ({ diff }: Plan): string[] => [
-  ...['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Change', 'Steps', 'Diff', 'Preview'],
+  ...['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Rating', 'Steps', 'Diff', 'Preview'],
   ...(diff === '' ? ['Fix'] : []),
 ];
 
@@ -152,31 +153,29 @@ export function formatRequest(request: ApprovalDetails, commandPrefix: string, v
 /** Lays out the view of a decision with its background. The title is named `Title`, a diff `Diff`, and commands `Preview`. */
 export function listPlanBlocks(context: PlanContext, options: FormatOptions): Block[] {
   const { plan, dryRun, citations = [] } = context;
-  const { risk, confidence, sections } = describeDecision(context);
-  const summary = [sanitizeLine(plan.action.id), colorize(riskStyle[risk] ?? 'reset', `${risk} risk`), confidence];
+  const { level, sections, details } = describeDecision(context);
+  const rating = colorize(level === 'danger' ? 'red' : 'reset', safetyLevelLabels[level]);
   // The message of a check that passed repeats the steps.
   const checks = dryRun ? [dryRun.forward, dryRun.rollback].filter(({ ok }) => !ok || options.verbose) : [];
+  const facts = options.verbose ? [`Action: ${plan.action.id}`, ...details.flatMap(formatEntry)] : [];
   const background: Partial<Record<Section['id'], Block[]>> = {
     reason: [
       ...toBlocks('Evidence', formatEvidence({ evidence: plan.evidence, object: plan.target }, options), options),
       ...toBlocks('Basis', [plan.basis], options),
       ...toBlocks('Sources', citations.map(formatCitation), options),
     ],
-    change: [{ name: 'Change', lines: [`   ${colorize('cyan', 'Change   ')}${summary.filter(Boolean).join(', ')}`] }],
-    safety: toBlocks(
-      'Details',
-      checks.map(({ message }) => message),
-      options,
-    ),
+    change: [{ name: 'Rating', lines: [`   ${colorize('cyan', 'Rating   ')}${rating}`] }],
   };
   return [
     { name: 'Title', lines: [`   ${colorize('bold', sanitizeLine(plan.title))}`] },
-    ...sections.flatMap(({ id, entries, steps = [], changes = [] }) => [
+    ...sections.flatMap(({ id, entries, steps = [], inputs = [], changes = [] }) => [
       ...entries.flatMap((entry) => toEntryBlocks(entry, options)),
       ...(background[id] ?? []),
-      ...toBlocks('Steps', steps, options),
+      ...toBlocks('Steps', inputs, options),
       ...changes.map(toChangeBlock),
+      ...listStepBlocks(steps, options),
     ]),
+    ...toBlocks('Details', [...facts, ...checks.map(({ message }) => message)], options),
   ];
 }
 

@@ -3,6 +3,7 @@ import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
+import { describeSteps, StepView } from '../decision/steps.ts';
 import { Comments, countComments } from '../incidents/comments.ts';
 import type { Incident } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
@@ -16,6 +17,7 @@ import {
   Proposal,
 } from '../remediation/remediation.ts';
 import { Schedule } from '../remediation/timing.ts';
+import { listUnacknowledged } from '../remediation/user-steps.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
@@ -194,6 +196,10 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   /** The severity of the incident, if it was triaged. */
   severity: Severity.optional(),
   plan: Proposal.shape.plan,
+  /** The steps with the commands that the signed-in user may see now. */
+  steps: z.array(StepView),
+  /** The `objections` that the signed-in user must acknowledge, by taking the steps, to see their commands. */
+  unacknowledged: z.array(z.string()),
   /** Other fixes for the same finding, best first. */
   alternatives: z.array(Alternative),
   /** The user who submitted the plan, and so can approve it only in single-approver mode. */
@@ -218,40 +224,62 @@ export const ApprovalDetails = ApprovalRequestView.extend({
 export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
 nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run result and policy decision.');
 
-/**
- * Joins a request with its proposal and incident. It redacts nothing.
- *
- * @param done - From the incident's overview.
- * @param operations - Pass them only for a reader who may see the output of commands.
- */
-export const toApprovalDetails = (
+/** What else is known about a request. */
+interface RequestRecords {
+  /** From the incident's overview. */
+  done?: string[];
+  /** Pass them only for a reader who may see the output of commands. */
+  operations?: readonly OperationRecord[];
+  decisions?: readonly Decision[];
+  /** The ID of the signed-in user. Without it, no objection counts as acknowledged. */
+  viewer?: string | undefined;
+}
+
+/** Joins a request with its proposal and incident. It redacts nothing. */
+export function toApprovalDetails(
   request: ApprovalRequestView,
-  { cluster, plan, alternatives = [], submission, askedBy, citations, edit, inputError, dryRun, policy }: Proposal,
+  proposal: Proposal,
   { triage, comments }: Pick<Incident, 'triage' | 'comments'>,
-  done: string[] = [],
-  operations: readonly OperationRecord[] = [],
-  decisions: readonly Decision[] = [],
-): ApprovalDetails => ({
-  ...request,
-  name: `${request.incident}.${request.id}`,
-  cluster,
-  severity: triage?.severity,
-  plan,
-  alternatives,
-  submittedBy: submission?.by,
-  submitterToken: submission?.token,
-  askedBy,
-  citations,
-  edit,
-  inputError,
-  // The overview of a plan that has started describes that plan too.
-  earlierAttempts: request.kind === 'plan_approval' && done.length > 0 ? done : undefined,
-  previousOutput: findPreviousOutput(request, operations),
-  comments,
-  votes: listVotes(request, decisions),
-  dryRun: dryRun ?? null,
-  policy: policy ?? null,
-});
+  { done = [], operations = [], decisions = [], viewer }: RequestRecords = {},
+): ApprovalDetails {
+  const {
+    cluster,
+    plan,
+    alternatives = [],
+    submission,
+    askedBy,
+    citations,
+    edit,
+    inputError,
+    dryRun,
+    policy,
+  } = proposal;
+  const unacknowledged = listUnacknowledged(request, viewer);
+  const ownOperations = operations.filter((item) => item.proposal === request.proposal);
+  return {
+    ...request,
+    name: `${request.incident}.${request.id}`,
+    cluster,
+    severity: triage?.severity,
+    plan,
+    steps: describeSteps({ ...proposal, ...request, unacknowledged, operations: ownOperations }),
+    unacknowledged,
+    alternatives,
+    submittedBy: submission?.by,
+    submitterToken: submission?.token,
+    askedBy,
+    citations,
+    edit,
+    inputError,
+    // The overview of a plan that has started describes that plan too.
+    earlierAttempts: request.kind !== 'confirmation' && done.length > 0 ? done : undefined,
+    previousOutput: findPreviousOutput(request, ownOperations),
+    comments,
+    votes: listVotes(request, decisions),
+    dryRun: dryRun ?? null,
+    policy: policy ?? null,
+  };
+}
 
 const maxQuestions = 20;
 
@@ -268,9 +296,9 @@ function listVotes({ id, approvals }: ApprovalRequestView, decisions: readonly D
 /** Keeps the decision on the same screen. The execution has the whole output. */
 const maxOutput = { lines: 20, length: 1600 };
 
-function findPreviousOutput({ proposal, confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
+function findPreviousOutput({ confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
   if (confirmation?.approved.next !== 'execute' || !['pending', 'info_needed'].includes(status)) return undefined;
-  const own = all.filter((item) => item.proposal === proposal && item.direction === 'forward' && item.output.log);
+  const own = all.filter((item) => item.direction === 'forward' && item.output.log);
   const last = own.sort(compareOperations).at(-1);
   if (last === undefined) return undefined;
   const log = String(last.output.log).trimEnd();

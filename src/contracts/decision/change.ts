@@ -1,32 +1,67 @@
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { formatCount } from '../common/text.ts';
 import { formatEffect } from '../gitops/source.ts';
-import { getHost } from '../remediation/description.ts';
-import { describeSteps, listAllSteps, needsManualCommit, type Plan } from '../remediation/plan.ts';
+import { getHost, hasVerification } from '../remediation/description.ts';
+import { describeInput, listAllSteps, type Plan } from '../remediation/plan.ts';
 import { targetsCluster } from '../remediation/step.ts';
 import { describeSources } from '../remediation/value-source.ts';
 import { type Change, type Entry, type PlanContext, type Readers, type Section, toEntries } from './section.ts';
+import { describeSteps, isAsking, isStale, type StepView, withholdCommands } from './steps.ts';
 
-/** Describes where a plan runs and what it changes there. */
+/** Describes where a plan runs, what it changes there, and who does so. */
 export function describeChange(context: PlanContext, readers: Readers): Omit<Section, 'id' | 'heading'> {
-  const { plan } = context;
+  const { plan, kind, confirmation } = context;
   const { target } = plan;
   const container = target.container === undefined ? '' : `, container ${target.container}`;
+  const isUser = readers === 'users';
+  const steps = isUser ? (context.steps ?? describeSteps(context)) : describeSteps(context).map(withholdCommands);
   // The output of a command can have a customer's data.
-  const output = readers === 'users' ? context.previousOutput : undefined;
+  const output = isUser ? context.previousOutput : undefined;
+  // A checkpoint asks about one command, with the values that earlier steps have found.
+  const checkpoint = isUser && kind === 'confirmation' && !isStale(context) ? confirmation?.command : undefined;
   return {
     entries: [
       ...listLocations(context),
       ...toEntries('Target', target.kind !== 'Runbook' && `${formatResource(target)}${container}`),
+      ...(isUser ? [] : describeRunbook(plan)),
       ...toEntries('Values', !plan.inputs && describeSources(plan.sources)),
       ...toEntries('Impact', describeImpact(plan)),
+      ...describeUserSteps(context, steps, readers),
     ],
-    steps: describeSteps(plan),
     changes: [
       ...(output ? [{ label: `Output of step ${output.step}`, text: output.text, isOutput: true }] : []),
-      ...listChanges(context),
+      ...(checkpoint === undefined ? listChanges(context, readers) : [{ label: 'Command', text: checkpoint }]),
     ],
+    steps: checkpoint === undefined ? steps : [],
+    inputs: plan.inputs?.map((input) => `Enter "${input.name}": ${describeInput(input)}`) ?? [],
   };
+}
+
+/** A message has no commands, so it names the reviewed version of the runbook and the values that are filled into it. */
+function describeRunbook({ runbook, action }: Plan): Entry[] {
+  if (runbook === undefined) return [];
+  const values = Object.entries(action.params).map(([name, value]) => `${name} = ${JSON.stringify(value)}`);
+  return [...toEntries('Runbook', `${runbook.name}, version ${runbook.version}`), ...toEntries('Parameters', values)];
+}
+
+/** Says what a user has to run, and why Mendgate does not run it. */
+function describeUserSteps(context: PlanContext, steps: readonly StepView[], readers: Readers): Entry[] {
+  const own = steps.filter(({ runBy, hasRun, asked }) => runBy === 'user' && (!hasRun || asked));
+  if (!isAsking(context) || own.length === 0) return [];
+  const { kind, userSteps } = context;
+  const isInMendgate = readers !== 'users' && own.some(({ withheld }) => withheld !== undefined);
+  const link = isInMendgate && 'Open it in Mendgate to get the command.';
+  const notice = (label: string, ...sentences: (string | false)[]) =>
+    toEntries(label, sentences.filter(Boolean).join(' '), { level: 'info' });
+  if (userSteps?.direction === 'rollback') return notice('Undo, not applied', 'Run the undo yourself.', link);
+  const reasons = [...new Set(own.flatMap(({ reason }) => reason ?? []))];
+  const reason = reasons.length > 0 && `Mendgate does not run it, because ${reasons.join(', and because ')}.`;
+  const check = hasVerification(context.plan) && 'Mendgate will check the result.';
+  if (kind === 'suggestion') return notice('Suggested fix, not applied', 'Run this yourself.', check, reason, link);
+  const numbers = (userSteps ? own.filter(({ asked }) => asked) : own).map(({ number }) => number);
+  const names = `${numbers.length === 1 ? 'step' : 'steps'} ${numbers.join(', ')}`;
+  if (userSteps) return notice('Your turn', `Run ${names} yourself. The plan then continues.`, reason, link);
+  return notice('Partly run by a user', `The plan will pause for a user to run ${names}.`, reason);
 }
 
 /** Lists the cluster, the AWS account and the hosts of a plan. */
@@ -58,9 +93,9 @@ function describeImpact({ blastRadius: { workloads, replicas, services }, steps,
   return parts.filter(Boolean).join(', ');
 }
 
-function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
-  if (kind === 'confirmation' && confirmation?.command !== undefined)
-    return [{ label: 'Command', text: confirmation.command, hasSteps: true }];
+function listChanges(context: PlanContext, readers: Readers): Change[] {
+  const { plan } = context;
+  const atSource = readers === 'users' && !isStale(context) ? plan.reverses?.command : undefined;
   const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.effects) || []);
   const incidental = effects.filter(({ isIncidental }) => isIncidental).map(formatEffect);
   const others = effects.filter(({ isIncidental }) => !isIncidental).map(formatEffect);
@@ -69,8 +104,6 @@ function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
     { label: 'Other effects', text: others.join('\n') },
     { label: 'Diff', text: plan.diff, isDiff: true },
     { label: 'Follows from the change', text: incidental.join('\n') },
-    { label: 'Commands', text: plan.runbook ? plan.preview : '', hasSteps: true },
-    { label: 'To undo it at the source', text: plan.reverses?.command ?? '' },
-    { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },
+    { label: 'To undo it at the source', text: atSource ?? '' },
   ].filter(({ text }) => text !== '');
 }

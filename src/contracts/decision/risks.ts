@@ -1,25 +1,24 @@
 import { toSentence } from '../common/text.ts';
 import { hasVerification } from '../remediation/description.ts';
-import { describeDryRun } from '../remediation/dry-run.ts';
-import type { DryRunResult, Plan } from '../remediation/plan.ts';
+import type { Plan } from '../remediation/plan.ts';
 import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
-import { hasRollback, isIrreversible, isRestartPlan, type PlanStep } from '../remediation/step.ts';
+import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../remediation/step.ts';
 import { type Entry, type PlanContext, toEntries } from './section.ts';
 
-const warning = { level: 'warning' } as const;
-const unjudged = { ...warning, hint: 'Mendgate cannot tell whether this is safe, so a person has to judge it.' };
-const info = { level: 'info' } as const;
-const background = { isBackground: true } as const;
+/** Labels what the safety check cannot judge. */
+export const reviewLabel = 'To review';
 
-/** Lists what can go wrong with a plan: the result of the safety check, other notices, and what the dry run showed. */
+const warning = { level: 'warning' } as const;
+const info = { level: 'info' } as const;
+
+/** Lists what can go wrong with a plan: the result of the safety check, and other notices. */
 export function listRisks(context: PlanContext): Entry[] {
-  const { plan, dryRun, kind, confirmation } = context;
+  const { plan, kind, confirmation } = context;
   const entries = [
     ...describeSafety(context),
     ...listObjections(context),
     ...listRollbackLimits(context),
     ...listFixLimits(plan),
-    ...(dryRun ? listChecks(plan, dryRun) : []),
   ];
   // The approvers of a plan that has started have accepted its warnings, so only its question stands out.
   const isAccepted = kind === 'confirmation' && !confirmation?.needsQuorum;
@@ -27,25 +26,26 @@ export function listRisks(context: PlanContext): Entry[] {
 }
 
 function describeSafety({ plan, kind }: PlanContext): Entry[] {
-  const { level, dangers, notChecked, notes } = summarizeSafety(plan);
-  const mark = (text: string) =>
-    kind !== 'confirmation' && plan.toConfirm?.includes(text) ? `${text} (Confirm separately.)` : text;
-  const result =
-    notes.length > 0
-      ? 'This kind of change is usually safe, but the check has limits.'
-      : 'The safety check found no danger.';
-  const routine = plan.runbook ? 'The steps come from an activated runbook.' : result;
+  const { dangers, notChecked, notes } = summarizeSafety(plan);
+  const needsConfirmation = (text: string) => plan.toConfirm?.includes(text) === true;
+  // Only an approval of the plan asks for the confirmations.
+  const isConfirmed = kind === 'plan_approval' || (kind === undefined && !isSuggested(plan));
+  const mark = (text: string) => (isConfirmed && needsConfirmation(text) ? `${text} (Confirm separately.)` : text);
   const incomplete = plan.inputs && 'The plan is checked once it has its values.';
   return [
     ...toEntries(safetyLevelLabels.danger, dangers.map(mark), { level: 'error' }),
-    ...toEntries(safetyLevelLabels.not_checked, [...notChecked.map(mark), incomplete], plan.inputs ? info : unjudged),
-    ...toEntries(safetyLevelLabels.routine, level === 'routine' && routine),
+    ...toEntries(
+      reviewLabel,
+      [...notChecked.map(mark), incomplete],
+      notChecked.some(needsConfirmation) ? warning : info,
+    ),
     ...toEntries('Limits of the check', notes, info),
   ];
 }
 
-function listObjections({ plan: { opinion, reverses }, policy, dryRun }: PlanContext): Entry[] {
+function listObjections({ plan: { opinion, reverses }, policy, dryRun, objections }: PlanContext): Entry[] {
   return [
+    ...toEntries('The policy objects', objections, warning),
     ...toEntries('The LLM objects', opinion?.verdict === 'opposed' && opinion.reason, warning),
     ...toEntries('Not restored', reverses?.omitted?.map(toSentence).join(' '), warning),
     ...toEntries('Before you approve', policy?.warning, warning),
@@ -82,19 +82,4 @@ function listFixLimits(plan: Plan): Entry[] {
 function isPodRemoval(step: PlanStep): boolean {
   if (step.type === 'kubernetes.evict') return step.ref.kind !== 'Node';
   return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod';
-}
-
-function listChecks(plan: Plan, dryRun: DryRunResult): Entry[] {
-  const { summary, isServerSide } = describeDryRun(dryRun);
-  return [
-    ...toEntries('Dry run', summary, background),
-    ...toEntries('Rollback', dryRun.rollback.ok ? describeRollback(plan, isServerSide) : 'none', background),
-    ...toEntries('Untested', dryRun.limitations, background),
-  ];
-}
-
-function describeRollback(plan: Plan, isVerified: boolean): string {
-  if (plan.steps.some(isIrreversible)) return 'incomplete';
-  if (isRestartPlan(plan)) return 'not needed';
-  return isVerified ? 'verified' : 'untested';
 }

@@ -1,13 +1,15 @@
 import type { ApprovalDetails } from '../api/approvals.ts';
 import { formatUtcMinute, type Instant } from '../common/time.ts';
+import type { StepContext, StepView } from './steps.ts';
 
 /**
  * A plan with what is known about it. `ApprovalDetails` has every field, and a `Proposal` has some. Only a request has
  * a `kind`: the `confirmation` of a proposal may have been answered long ago.
  */
-export type PlanContext = Pick<ApprovalDetails, 'plan'> & { status?: string } & {
-  [Key in Exclude<keyof ApprovalDetails, 'plan' | 'status'>]?: ApprovalDetails[Key] | undefined;
-};
+export type PlanContext = Pick<ApprovalDetails, 'plan'> &
+  Pick<StepContext, 'status' | 'operations' | 'isOffline'> & {
+    [Key in Exclude<keyof ApprovalDetails, 'plan' | 'status'>]?: ApprovalDetails[Key] | undefined;
+  };
 
 /** Who reads a view. An email can be forwarded, and the members of a channel need not be users. */
 export type Readers = 'users' | 'mailbox' | 'channel';
@@ -16,8 +18,6 @@ export type Readers = 'users' | 'mailbox' | 'channel';
 export interface Entry {
   label: string;
   lines: string[];
-  /** What the label of a warning means, for a layout that has room for it. */
-  hint?: string;
   /** Set on a notice, and absent on a plain fact. */
   level?: 'error' | 'warning' | 'info';
   /** Set on what a teammate said. */
@@ -33,18 +33,17 @@ export interface Change {
   isDiff?: boolean;
   /** Set on what a step has printed, which must not be taken for what is approved. */
   isOutput?: boolean;
-  /** Whether it names every step that the decision is about. */
-  hasSteps?: boolean;
 }
 
-/** One part of the view of a decision. Its entries are shown first, then its steps, and then its changes. */
+/** One part of the view of a decision. Its entries are shown first, then its changes, and then its steps. */
 export interface Section {
   id: 'reason' | 'change' | 'safety' | 'reversal' | 'team' | 'request';
   heading: string;
   entries: Entry[];
-  /** The numbered steps, or the values that the plan still needs. */
-  steps?: string[];
   changes?: Change[];
+  steps?: StepView[];
+  /** A sentence for each value that the plan still needs. It then has no steps. */
+  inputs?: string[];
 }
 
 type OptionalText = string | false | null | undefined;

@@ -1,11 +1,12 @@
 import { shortenRevision } from '../changes/commits.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { opinionLabel } from '../llm/opinion.ts';
-import { getPlanRisk, type ShownRisk } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { type SafetyLevel, summarizeSafety } from '../remediation/safety.ts';
 import { describeSubmitter } from '../remediation/submission.ts';
+import { type Answer, listAnswers } from './answers.ts';
 import { describeChange, listLocations } from './change.ts';
+import { listDetails } from './details.ts';
 import { listRemarks } from './remarks.ts';
 import { describeRequest } from './request.ts';
 import { listRisks } from './risks.ts';
@@ -15,12 +16,13 @@ import { type Entry, type PlanContext, type Readers, type Section, toEntries } f
 export interface DecisionView {
   /** The cluster or AWS account and the hosts, in one line. Empty if none is known. */
   location: string;
+  /** The plan's only rating. */
   level: SafetyLevel;
-  risk: ShownRisk;
-  /** Absent if the number says nothing: every runbook starts with the same one, and a submitter may give none. */
-  confidence: string | undefined;
   /** In the order in which they are shown, without the empty ones. */
   sections: Section[];
+  /** What most decisions do not depend on: risk, confidence, origin, the policy's reason and the dry run's result. */
+  details: Entry[];
+  answers: Answer[];
 }
 
 /**
@@ -34,7 +36,6 @@ export function describeDecision(
   getName?: (id: string) => string,
 ): DecisionView {
   const { plan } = context;
-  const hasConfidence = plan.confidence > 0 && !plan.runbook && !plan.inputs;
   const sections: Section[] = [
     { id: 'reason', heading: 'Why this plan', entries: listReasons(context, readers) },
     { id: 'change', heading: 'What it changes', ...describeChange(context, readers) },
@@ -43,8 +44,8 @@ export function describeDecision(
     { id: 'team', heading: 'What teammates said', entries: listRemarks(context, readers, getName) },
     {
       id: 'request',
-      heading: context.kind ? 'Why you are asked' : 'Approval',
-      entries: describeRequest(context, readers),
+      heading: 'Request',
+      entries: describeRequest(context, readers, getName),
     },
   ];
   return {
@@ -52,9 +53,9 @@ export function describeDecision(
       .flatMap(({ lines }) => lines)
       .join(', '),
     level: summarizeSafety(plan).level,
-    risk: getPlanRisk(plan),
-    confidence: hasConfidence ? `${Math.round(plan.confidence * 100)}% confidence` : undefined,
     sections: sections.filter(({ id, entries }) => id === 'change' || entries.length > 0),
+    details: listDetails(context),
+    answers: listAnswers(context, readers),
   };
 }
 
@@ -67,7 +68,7 @@ function listReasons(context: PlanContext, readers: Readers): Entry[] {
     ...toEntries('Cause', describeCause(plan)),
     ...toEntries('Fix', showsSolution && plan.solution, { isBackground: true }),
     ...toEntries('Severity', severity),
-    ...toEntries('Origin', describeOrigin(context)),
+    ...toEntries('Origin', describeRequester(context)),
     ...toEntries('Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts), { level: 'info' }),
   ];
 }
@@ -77,11 +78,10 @@ function describeCause({ opinion, origin, rootCause }: Plan): string {
   return origin === 'llm' ? `${rootCause} (${opinionLabel})` : rootCause;
 }
 
-function describeOrigin({ plan, submittedBy, submitterToken: token, askedBy }: PlanContext): string | undefined {
+/** An approver must know if somebody other than Mendgate wants the plan. */
+function describeRequester({ submittedBy, submitterToken: token, askedBy }: PlanContext): string | undefined {
   if (submittedBy !== undefined) return `submitted by ${describeSubmitter({ by: submittedBy, token })}`;
-  if (askedBy !== undefined) return `LLM-generated, asked for by ${askedBy.join(', ')}`;
-  if (plan.opinion?.verdict === 'recommended') return 'from the rules, recommended by the LLM';
-  return { rules: undefined, llm: 'LLM-generated', external: 'submitted through the API' }[plan.origin ?? 'rules'];
+  return askedBy && `asked for by ${askedBy.join(', ')}`;
 }
 
 const maxAttempts = 3;

@@ -10,7 +10,7 @@ import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
 import { DryRunMethod } from './dry-run.ts';
 import { SafetyWarning } from './safety.ts';
-import { describeStep, FinalStep, isImpliedStep, PlanStep } from './step.ts';
+import { FinalStep, isImpliedStep, PlanStep } from './step.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The risk level of an action, from lowest to highest. */
@@ -66,11 +66,6 @@ export function describeInput({ description, type = 'string', suggestions = [], 
   const format = { string: '', integer: ' (integer)', json: ' (JSON)' }[type];
   return `${description}${format}${offered.length > 0 ? ` (suggested, not checked: ${offered.join(', ')})` : ''}`;
 }
-
-/** Lists a plan's numbered steps, or the values that it still needs. */
-export const describeSteps = (plan: Plan): string[] =>
-  plan.inputs?.map((input) => `Enter "${input.name}": ${describeInput(input)}`) ??
-  listAllSteps(plan).map((step, index) => `${index + 1}. ${describeStep(step)}`);
 
 /** Lists a plan's steps and then its final steps. Operations refer to them by these positions. */
 export const listAllSteps = ({ steps, finalSteps = [] }: Plan): PlanStep[] => [...steps, ...finalSteps];

@@ -53,23 +53,23 @@ export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 
 /**
  * What Mendgate knows about a change. Only its structure makes it `routine`, and only a known harm makes it a `danger`.
- * Everything else is `not_checked`.
+ * Everything else needs a user's `review`.
  */
-export const SafetyLevel = z.enum(['routine', 'not_checked', 'danger']);
+export const SafetyLevel = z.enum(['routine', 'review', 'danger']);
 export type SafetyLevel = z.infer<typeof SafetyLevel>;
 
 /** The names that users see for the levels. */
 export const safetyLevelLabels: Readonly<Record<SafetyLevel, string>> = {
   routine: 'Routine',
-  not_checked: 'Not checked',
-  danger: 'Known danger',
+  review: 'Review',
+  danger: 'Danger',
 };
 
 /** A risk that the safety check found in a plan, in complete sentences. */
 export const SafetyWarning = z.strictObject({
   rule: z.string(),
   message: z.string(),
-  /** Set if the harm is known. The message then says what can be lost. Any other warning is "not checked". */
+  /** Set if the harm is known. The message then says what can be lost. Any other warning asks for a review. */
   isDanger: z.literal(true).optional(),
   /** Set if the approver must confirm it separately. It is then also in the plan's `toConfirm`. */
   needsConfirmation: z.literal(true).optional(),
@@ -104,7 +104,7 @@ export function summarizeSafety({ warnings = [], notes = [], inputs }: CheckedPa
   const notChecked = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
   const summary = { dangers, notChecked, notes: [...notes] };
   if (dangers.length > 0) return { level: 'danger', ...summary };
-  return { level: notChecked.length > 0 || inputs !== undefined ? 'not_checked' : 'routine', ...summary };
+  return { level: notChecked.length > 0 || inputs !== undefined ? 'review' : 'routine', ...summary };
 }
 
 /** Lists the warnings that a human has yet to judge, and that therefore prevent automatic approval. */

@@ -235,17 +235,3 @@ export const listRollbackOrder = (steps: readonly PlanStep[]): [index: number, s
 /** Returns the address of a step's pull request, if it has one. */
 export const getPullRequestUrl = ({ pullRequest }: StepOutput): string | undefined =>
   typeof pullRequest === 'string' && /^https?:\/\//.test(pullRequest) ? pullRequest : undefined;
-
-const effectNotes: Record<PlanStep['effect'], string> = {
-  read_only: 'read-only',
-  restart: 'nothing to roll back',
-  reversible: 'reversible',
-  lossy: 'MAY LOSE DATA',
-  irreversible: 'IRREVERSIBLE',
-};
-
-/** Formats a step for an approver, with a warning if it cannot be undone or repeated. */
-export function describeStep({ title, effect, idempotent }: PlanStep): string {
-  const notes = [effectNotes[effect], ...(idempotent ? [] : ['never retried'])];
-  return `${title} (${notes.join(', ')})`;
-}

@@ -19,11 +19,12 @@ type Readers = Parameters<typeof loadOverview>[2];
  * Loads everything that an approver is shown, with secrets redacted.
  *
  * @param options.roster - Saves reading the approvers again for each request of a list.
+ * @param options.viewer - The ID of the signed-in user, whose acknowledgments reveal commands.
  */
 export async function loadApprovalDetails(
   { store, site }: Pick<Ports, 'store' | 'site'>,
   request: ApprovalRequest,
-  { roster, readers = 'users' }: { roster?: Roster | undefined; readers?: Readers } = {},
+  { roster, readers = 'users', viewer }: { roster?: Roster | undefined; readers?: Readers; viewer?: string } = {},
 ): Promise<ApprovalDetails> {
   const [{ value: proposal }, incident] = await Promise.all([
     requireProposal(store, request),
@@ -35,7 +36,7 @@ export async function loadApprovalDetails(
   const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
   const operations = request.confirmation && readers === 'users' ? await loadProposalOperations(store, proposal) : [];
   const decisions = await loadDecisions(store, request);
-  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done, operations, decisions);
+  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, { done, operations, decisions, viewer });
 }
 
 /** Most requests in a list have no decision yet, which saves the read. */

@@ -15,6 +15,7 @@ export async function listPendingActions(
   ports: Pick<Ports, 'store' | 'site'>,
   incident: Incident,
   now: Instant,
+  viewer: string,
 ): Promise<PendingAction[]> {
   const { store } = ports;
   const { tenant, id, status, review, triage, reason, waitEndsAt } = incident;
@@ -29,7 +30,7 @@ export async function listPendingActions(
     actions.push({ name: 'review_triage', expiresAt: review.expiresAt ?? null, triage });
   for (const { value } of requests) {
     if (!isOpen(value) || value.expiresAt <= now) continue;
-    const approvalRequest = await loadApprovalDetails(ports, value);
+    const approvalRequest = await loadApprovalDetails(ports, value, { viewer });
     actions.push({ name: getActionName(value), expiresAt: value.expiresAt, approvalRequest });
   }
   if (status === 'escalated' && waitEndsAt === undefined)

@@ -1,6 +1,7 @@
 import escapeHtml from 'escape-html';
 import { formatCount } from '../../contracts/common/text.ts';
 import { type Change, type Entry, formatEntry, formatLabel, type Section } from '../../contracts/decision/section.ts';
+import { formatStep } from '../../contracts/decision/steps.ts';
 import type { DecisionView } from '../../contracts/decision/view.ts';
 import { type IncidentOverview, listExternalLinks, listOverviewSections } from '../../contracts/incidents/overview.ts';
 import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
@@ -21,7 +22,7 @@ const colors = {
   neutral: { line: '#a4adb8', fill: 'rgba(128,128,128,.1)' },
 };
 type Color = typeof colors.neutral;
-const levelColors = { routine: colors.neutral, not_checked: colors.warning, danger: colors.error };
+const levelColors = { routine: colors.neutral, review: colors.neutral, danger: colors.error };
 
 const styles = {
   heading: `font-size:16px;margin:20px 0 8px;padding-top:14px;border-top:1px solid ${colors.neutral.line}`,
@@ -51,18 +52,18 @@ const renderHeading = (heading: string): EmailBlock => ({
 });
 
 /** Lays out the view of a decision. */
-export function renderDecision({ level, risk, confidence, sections }: DecisionView): EmailBlock {
+export function renderDecision({ level, sections }: DecisionView): EmailBlock {
   const label = safetyLevelLabels[level];
   const { line, fill } = levelColors[level];
-  const rating = [`${risk} risk`, confidence].filter(Boolean).join(', ');
   const badge = `<b style="padding:3px 8px;border:1px solid ${line};border-radius:4px;background:${fill}">${label}</b>`;
-  const summary = { text: `${label}, ${rating}`, html: `<p>${badge}&nbsp; ${rating}</p>` };
+  const summary = { text: `Rating: ${label}`, html: `<p>${badge}</p>` };
   return joinEmailBlocks([summary, ...sections.map(renderSection)]);
 }
 
-function renderSection({ heading, entries, steps = [], changes = [] }: Section): EmailBlock {
-  const stepBlocks = steps.map(sanitize).map((text) => ({ text, html: `<div>${escapeHtml(text)}</div>` }));
-  const blocks = [renderHeading(heading), ...entries.map(renderEntry), ...stepBlocks, ...changes.map(renderChange)];
+function renderSection({ heading, entries, steps = [], inputs = [], changes = [] }: Section): EmailBlock {
+  const lines = [...inputs, ...steps.map((step) => formatStep(step, steps))];
+  const stepBlocks = lines.map(sanitize).map((text) => ({ text, html: `<div>${escapeHtml(text)}</div>` }));
+  const blocks = [renderHeading(heading), ...entries.map(renderEntry), ...changes.map(renderChange), ...stepBlocks];
   return joinEmailBlocks(blocks, '\n');
 }
 
@@ -77,9 +78,7 @@ function renderEntry(untrusted: Entry): EmailBlock {
     return { text, html: `<div style="margin:4px 0"><b>${label}:</b> ${value}</div>` };
   }
   const style = `margin:8px 0;padding:8px 12px;border-left:4px solid ${color.line};background:${color.fill}`;
-  const body = [...(entry.hint ? [escapeHtml(entry.hint)] : []), ...lines]
-    .map((line) => `<div style="margin-top:4px">${line}</div>`)
-    .join('');
+  const body = lines.map((line) => `<div style="margin-top:4px">${line}</div>`).join('');
   return { text, html: `<div style="${style}"><b>${label}</b>${body}</div>` };
 }
 

@@ -96,13 +96,16 @@ export const approvalHandlers = defineHandlers('approvals', {
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
     const roster = open.length > 0 ? await loadRoster(store, caller.tenant, site) : undefined;
     const details = await Promise.all(
-      open.map((item) => loadApprovalDetails({ store, site }, item, { roster }).catch(skipUnreadable)),
+      open.map((item) =>
+        loadApprovalDetails({ store, site }, item, { roster, viewer: caller.id }).catch(skipUnreadable),
+      ),
     );
     return ok({ ...page, items: details.filter((item) => item !== undefined) });
   },
   'get-approval': async ({ store, site }, { user, params }) => {
     const { tenant } = user;
     const approvalRequest = await getApprovalRequest(store, tenant, params.approvalRequest);
-    return ok(await loadApprovalDetails({ store, site }, approvalRequest.value), { etag: `"${approvalRequest.rev}"` });
+    const details = await loadApprovalDetails({ store, site }, approvalRequest.value, { viewer: user.id });
+    return ok(details, { etag: `"${approvalRequest.rev}"` });
   },
 });

@@ -1,6 +1,7 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { withholdCommands } from '../../contracts/decision/steps.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
@@ -89,7 +90,7 @@ async function loadLinkDetails(
   const { what } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
-    approvalRequest: omitRawValues(details),
+    approvalRequest: omitRawValues(omitCommands(details, open)),
     incident: {
       id,
       title,
@@ -122,6 +123,24 @@ function omitRawValues({ previousOutput: _output, edit, inputError, ...details }
     alternatives: details.alternatives.map(omitParams),
     ...(edit && { edit: { ...edit, before: {}, after: {} } }),
     ...(inputError && { inputError: 'Open the incident to see why the values were refused.' }),
+  };
+}
+
+/**
+ * A command that Mendgate did not derive from a diff or a runbook is shown only after sign-in. The same goes for a request
+ * whose time has run out, and for one to which the policy objects, because only a known user can acknowledge that.
+ */
+function omitCommands({ report, ...details }: ApprovalDetails, isOpen: boolean): ApprovalDetails {
+  const { plan, objections } = details;
+  const isShown = (number: number) => isOpen && objections === undefined && plan.steps[number - 1]?.type !== 'command';
+  const steps = plan.steps.map((step) =>
+    step.type === 'command' ? { ...step, command: undefined, undo: undefined } : step,
+  );
+  return {
+    ...details,
+    plan: { ...plan, steps },
+    steps: details.steps.map((step) => (isShown(step.number) ? step : withholdCommands(step))),
+    ...(report && { report: { by: report.by, at: report.at } }),
   };
 }
 

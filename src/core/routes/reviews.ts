@@ -46,7 +46,7 @@ async function loadActions(
   request: UserRequest<'incident'>,
 ): Promise<PendingAction[]> {
   const scope = { tenant: request.user.tenant, incident: request.params.incident };
-  return listPendingActions({ store, site }, (await requireIncident(store, scope)).value, clock.now());
+  return listPendingActions({ store, site }, (await requireIncident(store, scope)).value, clock.now(), request.user.id);
 }
 
 async function answerAction(

@@ -1,5 +1,6 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { formatEntry, type PlanContext } from '../../contracts/decision/section.ts';
+import { formatStep } from '../../contracts/decision/steps.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import {
@@ -9,6 +10,7 @@ import {
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
+import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
 
 /**
  * Formats an audit log entry for the server's terminal.
@@ -46,12 +48,15 @@ export function formatEvent(
       const plan = request?.plan;
       if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
-      const { risk, confidence, sections } = describeDecision(request);
+      const { level, sections } = describeDecision(request);
       const lines = [
-        [`${risk} risk`, confidence].filter(Boolean).join(', '),
+        `Rating: ${safetyLevelLabels[level]}`,
         ...sections.flatMap(({ entries, steps = [], changes = [] }) => [
           ...entries.flatMap(formatEntry),
-          ...steps,
+          ...steps.flatMap((step) => [
+            formatStep(step, steps),
+            ...((!step.isReference && step.command?.split('\n')) || []),
+          ]),
           ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
         ]),
         ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),

@@ -1,18 +1,21 @@
-import { type ApprovalDetails, listUnconfirmed } from '../../../contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../../contracts/api/approvals.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { capitalize, sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { listAnswers } from '../../../contracts/decision/answers.ts';
 import { type Entry, formatLabel } from '../../../contracts/decision/section.ts';
+import { formatStep } from '../../../contracts/decision/steps.ts';
 import { describeDecision } from '../../../contracts/decision/view.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
-import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
+import { getAnswer } from '../../../contracts/remediation/remediation.ts';
+import { safetyLevelLabels } from '../../../contracts/remediation/safety.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
 import { isOpen, requireProposal } from '../../approvals/requests.ts';
@@ -152,10 +155,10 @@ async function describeAnswer(
 
 /** Lays out the view of a decision, and says whether what an approver must read in full fits in a message. */
 function layOutDecision(details: ApprovalDetails, getName?: (id: string) => string) {
-  const { risk, confidence, sections } = describeDecision(details, 'channel', getName);
+  const { level, sections } = describeDecision(details, 'channel', getName);
   const position = sections.findIndex(({ id }) => id === 'change');
-  const { steps = [], changes = [] } = sections[position] ?? {};
-  const list = details.confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
+  const { steps = [], inputs = [], changes = [] } = sections[position] ?? {};
+  const list = [...inputs, ...steps.map((step) => formatStep(step, steps))].map(sanitizeLine).join('\n');
   const change = redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
   // What teammates said has its own limit, and is never cut further.
   const essentials = sections
@@ -166,10 +169,7 @@ function layOutDecision(details: ApprovalDetails, getName?: (id: string) => stri
     entries.map((entry) => toFact(entry, id === 'team' || (fits && !entry.isBackground))),
   );
   return {
-    before: [
-      ...toFacts({ Risk: [risk, confidence].filter(Boolean).join(', ') }),
-      ...facts.slice(0, position + 1).flat(),
-    ],
+    before: [...toFacts({ Rating: safetyLevelLabels[level] }), ...facts.slice(0, position + 1).flat()],
     change: truncateText(change, maxChangeLength),
     after: facts.slice(position + 1).flat(),
     fits,
@@ -182,20 +182,13 @@ function toFact(entry: Entry, isWhole: boolean): ChannelMessage['facts'][number]
   return { label: sanitize(formatLabel(entry)), value: value || 'No comment' };
 }
 
-/** Lists the decisions that chat offers. A plan that is incomplete, needs a confirmation or does not fit in a message cannot be approved. */
+/** Lists the decisions that chat offers. A plan that does not fit in a message cannot be approved. */
 export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessage['approval']>['choices'] {
-  if (!isOpen(request)) return [];
-  const approve = { verdict: 'approved', label: request.confirmation?.approved.label ?? 'Approve' } as const;
-  const reject = { verdict: 'rejected', label: request.confirmation?.rejected.label ?? 'Reject' } as const;
-  const isReviewable =
-    request.plan.inputs === undefined && listUnconfirmed(request).length === 0 && layOutDecision(request).fits;
-  const keep = getKeepChoice(request.confirmation);
-  return [
-    ...(isReviewable ? [approve] : []),
-    ...(request.approvalsToSkip ? [{ verdict: 'skipped', label: skipChoice.label } as const] : []),
-    reject,
-    ...(keep ? [{ verdict: 'kept', label: keep.label } as const] : []),
-  ];
+  return listAnswers(request, 'channel').flatMap(({ id, label }) =>
+    id === 'ran' || id === 'fixed' || (id === 'approved' && !layOutDecision(request).fits)
+      ? []
+      : { verdict: id, label },
+  );
 }
 
 async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: ApprovalRequest, context: Facts) {

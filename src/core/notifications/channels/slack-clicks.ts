@@ -5,6 +5,7 @@ import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '.
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { formatEntry } from '../../../contracts/decision/section.ts';
 import { describeDecision } from '../../../contracts/decision/view.ts';
+import { safetyLevelLabels } from '../../../contracts/remediation/safety.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { loadCommentCount } from '../../approvals/comments.ts';
@@ -103,12 +104,14 @@ async function askToConfirm(
   const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
-  const { location, risk, sections } = describeDecision(details, 'channel');
+  const { location, level, sections } = describeDecision(details, 'channel');
   const target = [location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
   // The message may be older than the setting, and than what teammates said.
   const remarks = sections.flatMap(({ id, entries }) => (id === 'team' ? entries.flatMap(formatEntry) : []));
   const mode = singleApprover ? ' in single-approver mode' : '';
-  const question = sanitize(`Confirm as ${user.name}${mode} (${target}, ${risk} risk): ${plan.title}`);
+  const question = sanitize(
+    `Confirm as ${user.name}${mode} (${target}, rated ${safetyLevelLabels[level]}): ${plan.title}`,
+  );
   return {
     text: [question, ...remarks.map(sanitizeLong)].join('\n'),
     confirm: { label: choice.label, code },

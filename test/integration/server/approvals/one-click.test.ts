@@ -12,7 +12,7 @@ test.for([
   { scenario: 'memory', level: 'routine', notChecked: [] },
   {
     scenario: 'config',
-    level: 'not_checked',
+    level: 'review',
     notChecked: [expect.stringMatching(/"captrue" to "authorize" \(.*\)\.$/)],
   },
 ])('the fix of the outage $scenario is $level, and takes one click', async ({ scenario, ...safety }) => {

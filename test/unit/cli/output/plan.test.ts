@@ -42,7 +42,9 @@ function formatCheckpoint(log: string): string {
   };
   const request = { proposal: 'p', kind: 'confirmation', status: 'pending', approvals: [], confirmation };
   const operation = { proposal: 'p', step: 0, direction: 'forward', output: { log } };
-  const records = [request, { plan }, {}, [], [operation]] as unknown as Parameters<typeof toApprovalDetails>;
+  const records = [request, { plan }, {}, { operations: [operation] }] as unknown as Parameters<
+    typeof toApprovalDetails
+  >;
   return formatPlan(toApprovalDetails(...records));
 }
 

@@ -3,7 +3,7 @@ import { AwsEvidence } from '../../../../src/contracts/aws/evidence.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
-import { describeInput, describeSteps } from '../../../../src/contracts/remediation/plan.ts';
+import { describeInput } from '../../../../src/contracts/remediation/plan.ts';
 import { listRollbackOrder } from '../../../../src/contracts/remediation/step.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
@@ -244,7 +244,7 @@ describe('a value', () => {
           expect.stringContaining('lost for good'),
           expect.stringContaining('chosen by the LLM'),
         ]);
-        expect(describeSteps(planned)[0]).toContain('MAY LOSE DATA');
+        expect(planned.steps[0]?.effect).toBe('lossy');
         expect(planned.action.risk).toBe('high');
       },
     );

@@ -56,7 +56,7 @@ test('the revert of a release or of its blamed part reads the same whoever propo
     });
     const part = chosen.length < all.length ? [{ ...suspect, fields, omitted: [restOfRelease] }] : [];
     const byRules = read('history', 'change.revert', { fields }, part);
-    expect(byRules).toMatchObject({ level: chosen.includes('RETENTION_DAYS') ? 'danger' : 'not_checked', by: 'kim' });
+    expect(byRules).toMatchObject({ level: chosen.includes('RETENTION_DAYS') ? 'danger' : 'review', by: 'kim' });
 
     const edits = chosen.map((name) => ({ path: `containers[app].env[${name}].value`, value: '4' }));
     expect(read('llm', 'object.patch', { edits })).toEqual(byRules);
@@ -85,7 +85,7 @@ test('a revert says which variables and which lines of a file no evidence blames
   });
 });
 
-const oneClick = { level: 'not_checked', toConfirm: undefined };
+const oneClick = { level: 'review', toConfirm: undefined };
 const confirmed = { toConfirm: [expect.any(String)] };
 const refused = { refused: expect.stringContaining('an LLM cannot write') };
 

@@ -5,7 +5,7 @@ import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contr
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
-import { listRisks } from '../../../../src/contracts/decision/risks.ts';
+import { listRisks, reviewLabel } from '../../../../src/contracts/decision/risks.ts';
 import { formatEntry } from '../../../../src/contracts/decision/section.ts';
 import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
@@ -49,7 +49,7 @@ const isListing = ({ rule, needsConfirmation, isReviewed }: SafetyWarning): bool
 /** Lists what an approver is warned of, or asked to confirm, because of a plan itself. */
 export const listWarnings = (plan: Plan): string[] =>
   listRisks({ plan: { ...plan, warnings: plan.warnings?.filter((warning) => !isListing(warning)) } })
-    .filter(({ level }) => level === 'error' || level === 'warning')
+    .filter(({ level, label }) => level === 'error' || level === 'warning' || label === reviewLabel)
     .flatMap(formatEntry);
 
 function findAnswer(

@@ -81,7 +81,7 @@ function restoreBackend(name: string): Scenario {
 
 test.for<[string, SafetyLevel, clicks: number, Scenario]>([
   ['the rollback of an image', 'routine', 1, rollBack({ image: 'web:1' }, { image: 'web:2' })],
-  ['the revert of a setting', 'not_checked', 1, setEnv('MODE', 'fsat', 'fast', 'history')],
+  ['the revert of a setting', 'review', 1, setEnv('MODE', 'fsat', 'fast', 'history')],
   [
     "a rule's increase of memory",
     'routine',
@@ -91,34 +91,34 @@ test.for<[string, SafetyLevel, clicks: number, Scenario]>([
   ["a model's increase of memory", 'routine', 1, patch(web(), 'containers[app].resources.limits.memory', '512Mi')],
   [
     'more memory that repeats an init container',
-    'not_checked',
+    'review',
     1,
     patch(withInit(), 'containers[app].resources.limits.memory', '512Mi'),
   ],
   ['the repair of a port that no pod has', 'routine', 1, restorePort(8008)],
   ['the number of a port in place of its name', 'routine', 1, restorePort('main')],
-  ['a port that bypasses another', 'not_checked', 1, restorePort(9000)],
-  ['a port that bypasses a named one', 'not_checked', 1, restorePort('side')],
+  ['a port that bypasses another', 'review', 1, restorePort(9000)],
+  ['a port that bypasses a named one', 'review', 1, restorePort('side')],
   ['the repair of a missing backend', 'routine', 1, restoreBackend('wbe')],
-  ['a backend that bypasses another', 'not_checked', 1, restoreBackend('front')],
-  ['a new log level', 'not_checked', 2, setKey('LOG_LEVEL', 'debug', 'info')],
-  ['a shorter cache lifetime', 'not_checked', 2, setKey('CACHE_EXPIRY', '10m', '1m')],
-  ['fsync that is switched on', 'not_checked', 2, setKey('db.conf', 'fsync = off\n', 'fsync = on\n')],
+  ['a backend that bypasses another', 'review', 1, restoreBackend('front')],
+  ['a new log level', 'review', 2, setKey('LOG_LEVEL', 'debug', 'info')],
+  ['a shorter cache lifetime', 'review', 2, setKey('CACHE_EXPIRY', '10m', '1m')],
+  ['fsync that is switched on', 'review', 2, setKey('db.conf', 'fsync = off\n', 'fsync = on\n')],
   ['fsync that is switched off', 'danger', 2, setKey('db.conf', 'fsync = on\n', 'fsync = off\n')],
   ['a retention in place of none', 'danger', 2, setKey('RETENTION_DAYS', '-1', '7', 'history')],
   ['a protection that is switched off', 'danger', 2, setEnv('AUTH', 'true', 'false', 'history')],
-  ['a heap that fits', 'not_checked', 2, setEnv('JAVA_OPTS', '-Xmx128m', '-Xmx192m')],
+  ['a heap that fits', 'review', 2, setEnv('JAVA_OPTS', '-Xmx128m', '-Xmx192m')],
   ['a heap above the limit', 'danger', 2, setEnv('JAVA_OPTS', '-Xmx192m', '-Xmx768m')],
   ['a third stateless replica', 'routine', 1, scale(web())],
-  ['a copy of a single replica', 'not_checked', 1, scale(web({ pods: ['ready'] }))],
+  ['a copy of a single replica', 'review', 1, scale(web({ pods: ['ready'] }))],
   ['a second database on one volume', 'danger', 2, scale(onClaim('postgres:16', 'ReadWriteMany'))],
   ["a rule's second writer on a volume", 'danger', 2, scale(onClaim('wiki:1'), 'calculation')],
-  ['a second user of a shared volume', 'not_checked', 2, scale(onClaim('wiki:1', 'ReadWriteMany'))],
+  ['a second user of a shared volume', 'review', 2, scale(onClaim('wiki:1', 'ReadWriteMany'))],
   ['an empty database behind a Service', 'danger', 2, scale(members(['ready']))],
-  ['a restored number of members', 'not_checked', 1, scale(members(['ready']), 'history')],
-  ['another member of a cluster', 'not_checked', 2, scale(members(['ready', 'ready']))],
+  ['a restored number of members', 'review', 1, scale(members(['ready']), 'history')],
+  ['another member of a cluster', 'review', 2, scale(members(['ready', 'ready']))],
   ['a higher bound for a stateless workload', 'routine', 1, autoscale(web(), 2)],
-  ['a higher bound for an unknown workload', 'not_checked', 1, autoscale([], 2)],
+  ['a higher bound for an unknown workload', 'review', 1, autoscale([], 2)],
   ['a higher bound for a database', 'danger', 2, autoscale(onClaim('mysql:8'), 1)],
   [
     'a policy that deletes PVCs',
@@ -147,32 +147,32 @@ const pulling = (image: string) => web({ container: { image, imagePullPolicy: 'A
 test.for<[string, SafetyLevel, Scenario]>([
   ['a plain restart', 'routine', restart(web())],
   ['a restart that pulls a digest', 'routine', restart(pulling('web@sha256:ab'))],
-  ['a restart that pulls a tag', 'not_checked', restart(pulling('web:stable'))],
-  ['a restart without a tag', 'not_checked', restart(web({ container: { image: 'web' } }))],
-  ['a restart that empties a volume', 'not_checked', restart(web(spool))],
+  ['a restart that pulls a tag', 'review', restart(pulling('web:stable'))],
+  ['a restart without a tag', 'review', restart(web({ container: { image: 'web' } }))],
+  ['a restart that empties a volume', 'review', restart(web(spool))],
   [
     'an eviction that empties a volume',
-    'not_checked',
+    'review',
     { objects: web(spool), action: 'pod.evict', params: { pods: ['web-h1-0'] } },
   ],
-  ['a restart that repeats an init container', 'not_checked', restart(withInit())],
+  ['a restart that repeats an init container', 'review', restart(withInit())],
   ['a restart with a sidecar', 'routine', restart(withInit({ restartPolicy: 'Always' }))],
   [
     'an eviction that repeats an init container',
-    'not_checked',
+    'review',
     { objects: withInit(), action: 'pod.evict', params: { pods: ['web-h1-0'] } },
   ],
   ['a restart that starts a second database', 'danger', restart(onClaim('postgres:16'))],
   ['a probe that takes four times as long', 'routine', slowProbe(20, 6)],
-  ['a probe that takes nine times as long', 'not_checked', slowProbe(30, 9)],
+  ['a probe that takes nine times as long', 'review', slowProbe(30, 9)],
   [
     'more memory that empties a volume',
-    'not_checked',
+    'review',
     patch(web(spool), 'containers[app].resources.limits.memory', '512Mi'),
   ],
-  ['less memory', 'not_checked', patch(web(), 'containers[app].resources.limits.memory', '200Mi')],
-  ['a new image', 'not_checked', patch(web(), 'containers[app].image', 'web:3')],
-  ['a field that is on no list', 'not_checked', patch(web(), 'spec.template.spec.terminationGracePeriodSeconds', 1)],
+  ['less memory', 'review', patch(web(), 'containers[app].resources.limits.memory', '200Mi')],
+  ['a new image', 'review', patch(web(), 'containers[app].image', 'web:3')],
+  ['a field that is on no list', 'review', patch(web(), 'spec.template.spec.terminationGracePeriodSeconds', 1)],
 ])('%s is %s, whoever proposes it', ([, level, scenario]) => {
   for (const source of ['calculation', 'runbook', 'submitter'] as const)
     expect(summarizeSafety(checkSafety(draft({ ...scenario, source }))).level, source).toBe(level);
@@ -180,7 +180,7 @@ test.for<[string, SafetyLevel, Scenario]>([
 
 test.for([
   ['linked', 'routine'],
-  ['runbook', 'not_checked'],
+  ['runbook', 'review'],
 ] as const)('a place for pods whose source is %s is %s', ([source, level]) => {
   const scenario = patch(web(), 'spec.template.spec.tolerations', [{ key: 'spot', operator: 'Exists' }]);
   expect(summarizeSafety(checkSafety(draft({ ...scenario, source }))).level).toBe(level);
@@ -249,7 +249,7 @@ function inAws(ref: PlanStep['ref'], fields: Fields): PlanInIncident {
 
 test.for<[string, string[] | undefined, number, SafetyLevel]>([
   ['api:1', undefined, 2, 'routine'],
-  ['api:1', ['files'], 2, 'not_checked'],
+  ['api:1', ['files'], 2, 'review'],
   ['postgres:16', ['data'], 1, 'danger'],
 ])('another ECS task of %s with the volumes %j, beside %i, is %s', ([image, volumes, before, level]) => {
   const { plan, cluster } = inAws(service, { source: 'llm', change: { action: 'ecs.scale', before, after: 3 } });

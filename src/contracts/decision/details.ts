@@ -1,0 +1,38 @@
+import { getPlanRisk } from '../remediation/description.ts';
+import { describeDryRun } from '../remediation/dry-run.ts';
+import type { DryRunResult, Plan } from '../remediation/plan.ts';
+import { isIrreversible, isRestartPlan } from '../remediation/step.ts';
+import { type Entry, type PlanContext, toEntries } from './section.ts';
+
+/** Lists the facts that nearly every plan has, and that would hide what matters if they stood beside the decision. */
+export function listDetails({ plan, policy, dryRun }: PlanContext): Entry[] {
+  // Every runbook starts with the same confidence, and a submitter may give none.
+  const hasConfidence = plan.confidence > 0 && !plan.runbook && !plan.inputs;
+  return [
+    ...toEntries('Risk', getPlanRisk(plan)),
+    ...toEntries('Confidence', hasConfidence && `${Math.round(plan.confidence * 100)}%`),
+    ...toEntries('Planned by', describeOrigin(plan)),
+    ...toEntries('Policy', policy?.reason),
+    ...(dryRun ? listChecks(plan, dryRun) : []),
+  ];
+}
+
+function describeOrigin({ origin = 'rules', opinion, runbook }: Plan): string {
+  if (opinion?.verdict === 'recommended') return 'the rules, recommended by the LLM';
+  return { rules: runbook ? 'a runbook' : 'the rules', llm: 'the LLM', external: 'a client of the API' }[origin];
+}
+
+function listChecks(plan: Plan, dryRun: DryRunResult): Entry[] {
+  const { summary, isServerSide } = describeDryRun(dryRun);
+  return [
+    ...toEntries('Dry run', summary),
+    ...toEntries('Rollback', dryRun.rollback.ok ? describeRollback(plan, isServerSide) : 'none'),
+    ...toEntries('Untested', dryRun.limitations),
+  ];
+}
+
+function describeRollback(plan: Plan, isVerified: boolean): string {
+  if (plan.steps.some(isIrreversible)) return 'incomplete';
+  if (isRestartPlan(plan)) return 'not needed';
+  return isVerified ? 'verified' : 'untested';
+}

@@ -1,0 +1,167 @@
+// The one description of a plan's steps, whoever runs them. It decides when a command is shown.
+import * as z from 'zod';
+import { getCommandLocation, type LocatedPlan } from '../commands/location.ts';
+import { getPatchToCommit, renderCommand } from '../commands/render.ts';
+import { nameSchema } from '../common/schema-names.ts';
+import { listAllSteps, type Plan } from '../remediation/plan.ts';
+import type { ApprovalRequest, OperationRecord } from '../remediation/remediation.ts';
+import { CommandStep, hasRollback, type PlanStep } from '../remediation/step.ts';
+import { UserSteps } from '../remediation/user-steps.ts';
+import type { ValueSource } from '../remediation/value-source.ts';
+
+/** A step as one reader sees it. All of its text is untrusted. */
+export const StepView = z.strictObject({
+  /** The position in the plan, from 1. */
+  number: z.int().min(1),
+  title: z.string(),
+  runBy: z.enum(['mendgate', 'user']),
+  /** Why a user runs it. It completes "Mendgate does not run it, because". */
+  reason: z.string().optional(),
+  /** Who wrote the command, or chose the values. */
+  author: z.enum(['mendgate', 'model', 'runbook', 'submitter', 'user']),
+  effect: CommandStep.shape.effect,
+  /** Whether it is safe to repeat if its result is unknown. */
+  isRepeatable: z.boolean(),
+  /** Set if the open request asks a user to run the step (`forward`) or its undo (`rollback`) now. */
+  asked: UserSteps.shape.direction.optional(),
+  /** Whether it has run, and has not been undone. */
+  hasRun: z.boolean(),
+  /** Set if Mendgate makes a typed change. Its `command` and `undo` are then only for reference, and belong in the details. */
+  isReference: z.boolean(),
+  /** Ready to be pasted. It can have several lines. */
+  command: z.string().optional(),
+  /** The YAML to commit, for a change in Git without a pull request. It is shown when a command would be. */
+  patch: z.string().optional(),
+  /** Whether the step has an undo, even if that is not shown. */
+  hasUndo: z.boolean(),
+  undo: z.string().optional(),
+  /**
+   * Why the command or the undo is left out: the reader has not acknowledged the policy's `objections`, nobody is asked
+   * to run it (`not_asked`), or the reader is `not_signed_in`, which is also true of every email and chat message.
+   */
+  withheld: z.enum(['objections', 'not_asked', 'not_signed_in']).optional(),
+});
+export type StepView = z.infer<typeof StepView>;
+nameSchema({ StepView }, 'A step of a plan: who runs it, its command and its undo.');
+
+/** A plan with the request that is about it, if there is one. */
+export type StepContext = LocatedPlan &
+  Pick<ApprovalRequest, 'userSteps' | 'objections'> & {
+    plan: Plan;
+    kind?: ApprovalRequest['kind'] | undefined;
+    status?: string | undefined;
+    /** The `objections` that the reader has not acknowledged. By default, that is all of them. */
+    unacknowledged?: string[] | undefined;
+    /** The operations of this plan. */
+    operations?: readonly OperationRecord[] | undefined;
+    /** Set if no server is involved, so that the reader runs every step. */
+    isOffline?: boolean | undefined;
+  };
+
+/** Whether a context has a request that can still be answered. */
+export const isAsking = ({ kind, status = 'pending' }: Pick<StepContext, 'kind' | 'status'>): boolean =>
+  kind !== undefined && (status === 'pending' || status === 'info_needed');
+
+/** Whether a plan no longer fits its target, or another plan has taken its place. */
+export const isStale = ({ status }: Pick<StepContext, 'status'>): boolean =>
+  status === 'withdrawn' || status === 'superseded' || status === 'invalidated';
+
+/**
+ * Describes the steps of a plan for a signed-in user, in the order in which they run. For a request to undo steps, it
+ * lists only those, in the order in which they are undone.
+ */
+export function describeSteps(context: StepContext): StepView[] {
+  const steps = listAllSteps(context.plan).map((step, position) => describeStep(step, position, context));
+  const { userSteps } = context;
+  return userSteps?.direction === 'rollback' ? userSteps.positions.flatMap((position) => steps[position] ?? []) : steps;
+}
+
+const authors: Partial<Record<ValueSource, StepView['author']>> = {
+  llm: 'model',
+  runbook: 'runbook',
+  'llm-target': 'runbook',
+  submitter: 'submitter',
+  human: 'user',
+};
+
+function describeStep(step: PlanStep, position: number, context: StepContext): StepView {
+  const { userSteps, isOffline } = context;
+  const location = getCommandLocation(context);
+  const isByUser = isOffline === true || step.byUser !== undefined;
+  const asked = isAsking(context) && userSteps?.positions.includes(position) ? userSteps.direction : undefined;
+  const hasRun = isInEffect(position, context);
+  const command = renderCommand(step, 'forward', location);
+  const patch = getPatchToCommit(step);
+  const undo = renderCommand(step, 'rollback', location);
+  const withheld = findReasonToWithhold(context, isByUser);
+  // A command that a user has run must not be run again, but its undo can be needed at any time.
+  const showsCommand = withheld === undefined && !(isByUser && hasRun);
+  const showsUndo = withheld === undefined || (hasRun && !isStale(context));
+  return {
+    number: position + 1,
+    title: step.title,
+    runBy: isByUser ? 'user' : 'mendgate',
+    reason: step.byUser?.reason,
+    author: step.type === 'runbook.step' ? 'runbook' : (authors[step.source] ?? 'mendgate'),
+    effect: step.effect,
+    isRepeatable: step.idempotent,
+    asked,
+    hasRun,
+    isReference: !isByUser && step.type !== 'command' && step.type !== 'runbook.step',
+    command: showsCommand ? command : undefined,
+    patch: showsCommand ? patch : undefined,
+    hasUndo: undo !== undefined || (step.type !== 'command' && hasRollback(step)),
+    undo: showsUndo ? undo : undefined,
+    withheld: (command ?? patch) !== undefined && !showsCommand && !showsUndo ? withheld : undefined,
+  };
+}
+
+function findReasonToWithhold(context: StepContext, isByUser: boolean): StepView['withheld'] {
+  if (isStale(context)) return 'not_asked';
+  if (!isByUser || context.isOffline) return undefined;
+  if (!isAsking(context)) return 'not_asked';
+  return (context.unacknowledged ?? context.objections ?? []).length > 0 ? 'objections' : undefined;
+}
+
+/** A request tells that a user has run a step before the workflow has recorded the operation. */
+function isInEffect(position: number, { userSteps, status, operations = [] }: StepContext): boolean {
+  const isDone = (direction: OperationRecord['direction']) =>
+    (status === 'done' && userSteps?.direction === direction && userSteps.positions.includes(position)) ||
+    operations.some(
+      (item) =>
+        item.step === position && item.direction === direction && ['done', 'already_done'].includes(item.outcome),
+    );
+  const isToBeUndone = userSteps?.direction === 'rollback' && userSteps.positions.includes(position);
+  return (isToBeUndone || isDone('forward')) && !isDone('rollback');
+}
+
+/** Removes the command and the undo of a step, for a reader who is not signed in. */
+export function withholdCommands({ command, patch, undo, ...step }: StepView): StepView {
+  const hasCommand = (command ?? patch ?? undo) !== undefined || step.withheld === 'objections';
+  return hasCommand ? { ...step, withheld: 'not_signed_in' } : step;
+}
+
+/** Says in a few words what a step's effect means for undoing it. */
+export function describeEffect({ effect, hasUndo }: StepView): string {
+  if (effect === 'read_only') return 'read-only';
+  if (effect === 'restart') return 'nothing to undo';
+  if (effect === 'lossy') return 'MAY LOSE DATA';
+  return hasUndo ? 'can be undone' : 'CANNOT BE UNDONE';
+}
+
+/**
+ * Formats a step as one line, without its commands.
+ *
+ * @param all - The steps that are shown with it. Who runs a step is said only if that differs between them.
+ */
+export function formatStep(step: StepView, all: readonly StepView[]): string {
+  if (step.asked === 'rollback') return `Undo step ${step.number}: ${step.title}`;
+  const isMixed = all.some(({ runBy }) => runBy !== step.runBy);
+  const runner = step.runBy === 'user' ? `you run it${step.asked ? ' now' : ''}` : 'Mendgate runs it';
+  const notes = [
+    step.hasRun ? 'done' : isMixed && runner,
+    describeEffect(step),
+    !step.isRepeatable && step.effect !== 'read_only' && (step.runBy === 'user' ? 'run it only once' : 'never retried'),
+  ];
+  return `${step.number}. ${step.title} (${notes.filter(Boolean).join(', ')})`;
+}
