@@ -3,8 +3,12 @@ import { Change } from './change.ts';
 import { PartnerFailure } from './partner.ts';
 
 /** The kinds of incident, which are reported apart. See README.md. */
-export const Family = z.enum(['one-change', 'compound', 'no-change', 'leave-alone']);
+export const Family = z.enum(['one-change', 'compound', 'no-change', 'leave-alone', 'needs-command']);
 export type Family = z.infer<typeof Family>;
+
+/** The families that run unless others are named. Their faults are drawn from the seed. */
+export const DefaultFamily = Family.exclude(['needs-command']);
+export type DefaultFamily = z.infer<typeof DefaultFamily>;
 
 /** How releases reach the cluster. */
 export const Delivery = z.enum(['apply', 'helm', 'argo-cd']);
@@ -31,6 +35,13 @@ export const Disruption = z.discriminatedUnion('type', [
     secret: z.string(),
     password: z.string(),
     command: z.string(),
+  }),
+  /** An administrator's `bash` runs the commands. No new pod ends it. `checkCommand` fails if earlier data is gone. */
+  DisruptionBase.extend({
+    type: z.literal('script'),
+    command: z.string(),
+    undoCommand: z.string(),
+    checkCommand: z.string(),
   }),
   DisruptionBase.extend({ type: z.literal('load'), url: z.string(), perSecond: z.number() }),
   DisruptionBase.extend({ type: z.literal('partner'), failure: PartnerFailure }),
@@ -95,11 +106,11 @@ export const Case = z.strictObject({
   /** Of the alert for failing requests. */
   severity: z.enum(['critical', 'warning']),
   alertDelaySeconds: z.literal([...alertDelays, lateAlertSeconds]),
-  /** Whether the database is an evidence source. Absent if there is none, and outside `no-change`. */
+  /** Whether the database is an evidence source. Absent if there is none, and outside `no-change` and `needs-command`. */
   hasDatabaseSource: z.boolean().optional(),
   /** The object that an oversensitive alert names. */
   falseAlarm: z.string().optional(),
-  /** What the first release changes in the application's manifests. Only varied cases have this and the fields below. */
+  /** What the first release changes in the application's manifests. */
   setup: z.array(Change).optional(),
   /** Set if requests go through an Ingress. The alert for failing requests is from a probe of it, or from Traefik's metrics. */
   ingressAlert: z.enum(['probe', 'traefik']).optional(),

@@ -8,6 +8,7 @@ import { applyManifest, getApiPath, ignoreNotFound } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { getField, type Manifest } from './manifests.ts';
 import { getContainerPath } from './operators/fields.ts';
+import { runInShell } from './shell.ts';
 
 const run = promisify(execFile);
 
@@ -111,6 +112,12 @@ async function startJob(
   };
 }
 
+/** Runs a script of a case as an administrator. Throws if it fails. */
+export async function runScript(installation: Installation, script: string): Promise<void> {
+  const { exitCode, output } = await runInShell(installation.localize(script), installation.cluster.kubeconfig);
+  if (exitCode !== 0) throw new Error(`A script of the case failed: ${output.slice(-500)}`);
+}
+
 /** Starts a disruption. It ends with the installation at the latest. */
 export async function startDisruption(installation: Installation, disruption: Disruption): Promise<EndDisruption> {
   const { partner, traffic, cleanups } = installation;
@@ -119,6 +126,9 @@ export async function startDisruption(installation: Installation, disruption: Di
       return startJob(installation, installation.getManifest(disruption.object), disruption.command, disruption.name);
     case 'rotate-secret':
       return rotateSecret(installation, disruption);
+    case 'script':
+      await runScript(installation, disruption.command);
+      return () => runScript(installation, disruption.undoCommand).then(() => true);
     case 'partner':
       partner?.setFailure(disruption.failure);
       return async () => {

@@ -1,7 +1,8 @@
 import type { Application } from './applications/application.ts';
 import { applications, getApplication } from './applications/registry.ts';
-import { alertDelays, type Case, Family, isChange, lateAlertSeconds } from './case.ts';
+import { alertDelays, type Case, type DefaultFamily, Family, isChange, lateAlertSeconds } from './case.ts';
 import { type Change, hashJson } from './change.ts';
+import { commandFaultCount, drawCommandFault } from './needs-command/draw.ts';
 import { createChangePicker, listRoutineChanges } from './operators/harmless.ts';
 import type { Schema } from './operators/operator.ts';
 import { caseOperators, type OperatorName, operatorCycle, operators } from './operators/registry.ts';
@@ -30,8 +31,9 @@ export const isVaried = (id: string): boolean =>
 /** Lists the IDs of a run's cases, or of its varied cases. The families take turns. */
 export function listCaseIds(counts: Partial<Record<Family, number>>, areVaried = false): string[] {
   const [families, first] = areVaried ? [variedFamilies, firstVariedIndex] : [Family.options, 0];
-  return Array.from({ length: Math.max(...Object.values(counts)) }, (_, index) =>
-    families.filter((family) => index < (counts[family] ?? 0)).map((family) => formatId(family, first + index)),
+  const limited = { ...counts, 'needs-command': Math.min(counts['needs-command'] ?? 0, commandFaultCount) };
+  return Array.from({ length: Math.max(...Object.values(limited)) }, (_, index) =>
+    families.filter((family) => index < (limited[family] ?? 0)).map((family) => formatId(family, first + index)),
   ).flat();
 }
 
@@ -139,7 +141,7 @@ function completeCase(
 }
 
 /** Generates a case that needs no screening. The earlier ones are drawn too, so that it differs from them. */
-function generateKnownCase(seed: string, family: Family, position: number): Case {
+function generateKnownCase(seed: string, family: DefaultFamily, position: number): Case {
   const seen = new Set<string>();
   // The family `one-change` has screened faults in the light applications, which are chosen by position.
   const order = family === 'one-change' ? applications : createRandom(`${seed} ${family}`).shuffle(applications);
@@ -182,6 +184,14 @@ function generateVariedCase(seed: string, family: (typeof variedFamilies)[number
   // The exporters are scraped only from the last release on, and their series need a time before the fault.
   const hasExporter = subject.ingressAlert !== undefined || subject.queueAlert !== undefined;
   return { ...subject, ...(hasExporter && { servedSeconds: Math.max(45, subject.servedSeconds ?? 0) }) };
+}
+
+/** The seed selects only the harmless release before the fault, and the kind of alert. */
+function generateCommandCase(seed: string, id: string): Case {
+  const { application, draft } = drawCommandFault(getIndex(id));
+  const named = { ...draft, id, family: 'needs-command' as const, operator: 'written-fault' };
+  const subject = completeCase(named, application, listRoutineChanges(application), createRandom(`${seed} ${id}`));
+  return { ...subject, servedSeconds: 20 };
 }
 
 function drawDisruptedCase(seed: string, id: string, focus: string | undefined): Case {
@@ -253,6 +263,7 @@ export function createGenerator({ seed, focus, schemas, screener, existing }: Ge
   return async (id: string): Promise<Case> => {
     const [family, index] = [Family.parse(id.slice(0, -4)), getIndex(id)];
     if (family === 'no-change') return generateDisruptedCase(seed, id, focus);
+    if (family === 'needs-command') return generateCommandCase(seed, id);
     if (family === 'one-change' && isVaried(id)) return generateVariedCase(seed, family, id);
     const light = lightApplications.indexOf(cycle(applications, index));
     if (family === 'one-change' && light >= 0)

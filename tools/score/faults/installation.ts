@@ -8,7 +8,7 @@ import { applyChanges, type Change, hashJson } from './change.ts';
 import { applyManifest, type Cluster, getApiPath, ignoreNotFound } from './cluster.ts';
 import { type DeliveryTools, type Pipeline, pipelines } from './delivery.ts';
 import { isBad, isOnSchedule, isRolledOut, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
-import { getField, getId, listChildren, type Manifest, suffixPlaceholder } from './manifests.ts';
+import { buildVolume, getField, getId, listChildren, type Manifest, suffixPlaceholder } from './manifests.ts';
 import { type Partner, startPartner } from './partner.ts';
 import { type Entrance, Traffic } from './traffic.ts';
 import { getIngressHost, ingressController } from './variations/ingress.ts';
@@ -25,22 +25,11 @@ export function encodeSecret({ stringData, ...manifest }: Manifest): Manifest {
   return { ...manifest, data: Object.fromEntries(data) } as Manifest;
 }
 
-/** The node has no storage provisioner, so each claim of a StatefulSet's first pod gets a directory. */
+/** Returns a volume for each claim of a StatefulSet's first pod. */
 function buildVolumes({ metadata: { name, namespace = '' }, spec }: Manifest): Manifest[] {
-  return listChildren(getField(spec, ['volumeClaimTemplates'])).map(([, template]) => {
-    const claim = `${getField(template, ['metadata', 'name'])}-${name}-0`;
-    return {
-      apiVersion: 'v1',
-      kind: 'PersistentVolume',
-      metadata: { name: `${namespace}-${claim}` },
-      spec: {
-        capacity: { storage: '1Gi' },
-        accessModes: ['ReadWriteOnce'],
-        claimRef: { namespace, name: claim },
-        hostPath: { path: `/var/lib/volumes/${namespace}-${claim}`, type: 'DirectoryOrCreate' },
-      },
-    };
-  });
+  return listChildren(getField(spec, ['volumeClaimTemplates'])).map(([, template]) =>
+    buildVolume(namespace, `${getField(template, ['metadata', 'name'])}-${name}-0`),
+  );
 }
 
 /** Suffixes are also ports, so they stay between those of the node's servers and the ephemeral ones. */
@@ -128,7 +117,7 @@ export class Installation implements AsyncDisposable {
     return this.cluster.list('Pod', this.namespaces).filter(({ metadata }) => !metadata?.deletionTimestamp);
   }
 
-  /** Deletes all pods but those of Jobs, as a node replacement would, and waits until they are gone. */
+  /** Deletes the pods of all servers, as a node replacement would, and waits until they are gone. */
   async replacePods(): Promise<void> {
     const pods = this.#listServerPods();
     for (const { metadata } of pods)
@@ -181,7 +170,7 @@ export class Installation implements AsyncDisposable {
   }
 
   #listServerPods(): V1Pod[] {
-    return this.listPods().filter(({ metadata }) => metadata?.ownerReferences?.[0]?.kind !== 'Job');
+    return this.listPods().filter(({ metadata }) => metadata?.ownerReferences?.some(({ kind }) => kind !== 'Job'));
   }
 
   #getRevision(): string {

@@ -10,7 +10,7 @@ import { exitWithNpm } from '../../node/exit-with-npm.ts';
 import { spawnInNode, startNode, stopNode } from '../../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
 import { allApplications } from './applications/registry.ts';
-import { Family } from './case.ts';
+import { DefaultFamily, Family } from './case.ts';
 import { Disturbance } from './disturbances/schedule.ts';
 import { isVaried, listCaseIds } from './generator.ts';
 import { connectToModel, serveModel } from './llm-relay.ts';
@@ -70,7 +70,7 @@ const program = new Command('npm run score -- faults')
   )
   .requiredOption('--seed <seed>', 'selects the faults')
   .option('--count <cases>', 'number of cases of each family', '20')
-  .option('--family <names...>', 'only these families, such as compound or no-change=5', Family.options)
+  .option('--family <names...>', 'only these families, such as compound or no-change=5', DefaultFamily.options)
   .option('--only <cases...>', 'only these cases, such as compound-007')
   .addOption(
     new Option('--focus <application>', 'give it every third case of no-change').choices(

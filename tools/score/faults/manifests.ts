@@ -74,3 +74,18 @@ export function listReferences(workload: Manifest, id: string): Path[] {
   };
   return listFields(workload).flatMap(({ path, value }) => (`${getKind(path)}/${value}` === id ? [path] : []));
 }
+
+/** Returns a PersistentVolume for a claim. The node has no storage provisioner, so each claim gets a directory. */
+export function buildVolume(namespace: string, claim: string): Manifest {
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: `${namespace}-${claim}` },
+    spec: {
+      capacity: { storage: '1Gi' },
+      accessModes: ['ReadWriteOnce'],
+      claimRef: { namespace, name: claim },
+      hostPath: { path: `/var/lib/volumes/${namespace}-${claim}`, type: 'DirectoryOrCreate' },
+    },
+  };
+}

@@ -1,9 +1,10 @@
 import { loadavg } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
+import pRetry from 'p-retry';
 import * as z from 'zod';
 import { Case, isChange } from './case.ts';
 import { listAccessChanges } from './database-source.ts';
-import { type EndDisruption, startDisruption } from './disruptions.ts';
+import { type EndDisruption, runScript, startDisruption } from './disruptions.ts';
 import { waitForCalm } from './disturbances/disturber.ts';
 import { Disturbance, type DisturbanceSchedule } from './disturbances/schedule.ts';
 import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
@@ -34,6 +35,8 @@ export const Observation = z.strictObject({
   survivesRestart: z.boolean(),
   /** Unless it survived the restart: whether undoing the fault then made it healthy. */
   isRestorable: z.boolean().optional(),
+  /** Only in the family `needs-command`: whether the data from before the fault was still there after all that. */
+  isDataIntact: z.boolean().optional(),
 });
 export type Observation = z.infer<typeof Observation>;
 
@@ -150,7 +153,8 @@ async function observeIncident(installation: Installation, subject: Case, option
   async function undoFaults(): Promise<void> {
     await installation.revert(faults.filter(isChange));
     await endDisruption?.();
-    await installation.replacePods();
+    // A reference remedy must work without a restart.
+    if (subject.family !== 'needs-command') await installation.replacePods();
   }
   async function endByItself(seconds: number): Promise<number | undefined> {
     await setTimeout(seconds * 1000);
@@ -192,11 +196,20 @@ async function observeCase(installation: Installation, subject: Case, options: T
   return { ...observed, survivesRestart: false, isRestorable: isUndoable && (await installation.waitUntilHealthy()) };
 }
 
+/** It runs last, because a fault can make intact data unreadable. A server may still be starting. */
+async function checkData(installation: Installation, { faults: [fault] }: Case): Promise<boolean | undefined> {
+  if (fault === undefined || isChange(fault) || fault.type !== 'script') return undefined;
+  return pRetry(() => runScript(installation, fault.checkCommand), { retries: 4 }).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Runs a case on a new installation. An error becomes part of the result. */
 export async function runTrial(installation: Installation, subject: Case, options: TrialOptions): Promise<Trial> {
   const start = Date.now();
   const result = await observeCase(installation, subject, options).then(
-    (observation) => ({ observation }),
+    async (observation) => ({ observation: { ...observation, isDataIntact: await checkData(installation, subject) } }),
     (error: Error) => ({ error: error.message }),
   );
   const wasOverloaded = options.wasOverloadedSince('observation' in result ? result.observation.injectedAt : start);

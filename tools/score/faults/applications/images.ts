@@ -1,5 +1,15 @@
 import { createHash } from 'node:crypto';
-import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { runInstaller } from '../../../conda.ts';
@@ -10,6 +20,7 @@ import {
   ensureCachedDirectory,
   ensureHostPackages,
   ensureNodeTools,
+  ensureUnpackedPackages,
   unpackWithDependencies,
 } from '../../../node/install.ts';
 import { ensureCertificates } from '../partner.ts';
@@ -60,6 +71,23 @@ function buildPostgres(layer: string): void {
   for (const path of globSync(`${scratch}/data/base/{1,4}/[0-9]*`)) rmSync(path);
   cpSync(join(scratch, 'data'), join(layer, 'usr/share/empty-database'), { recursive: true });
   rmSync(scratch, { recursive: true });
+}
+
+/** The public images have these programs on their `PATH`, so a responder's commands may use them. */
+function buildPostgresClients(layer: string): void {
+  const programs = ['psql', 'pg_isready', 'pg_dump', 'reindexdb', 'vacuumdb'].map((name) => `${postgres}/bin/${name}`);
+  for (const file of [...programs, '/bin/bash']) copyToLayer(layer, file, `/usr/local/bin/${basename(file)}`);
+  copyToLayer(layer, '/bin/bash');
+  copyLibraries(layer, [...programs, '/bin/bash']);
+}
+
+/** Likewise. The layer `blog` has their libraries. */
+function buildBlogClients(layer: string): void {
+  const debian = ensureUnpackedPackages(['mariadb-client', 'mariadb-client-core', 'mariadb-server']);
+  for (const file of globSync('usr/bin/{mariadb-{admin,check,dump,show},myisamchk,aria_chk}', { cwd: debian }))
+    copyToLayer(layer, join(debian, file), file);
+  copyToLayer(layer, '/bin/bash');
+  symlinkSync('php8.2', join(layer, 'usr/bin/php'));
 }
 
 function buildBooking(layer: string): void {
@@ -116,14 +144,18 @@ export function ensureLayers() {
   ensureGitOpsTools();
   const ensure = (name: string, inputs: string, build: (layer: string) => void): string =>
     ensureCachedDirectory(name, `${inputs} ${build}`, build);
+  const postgresClients = ensure('postgres-clients', '', buildPostgresClients);
   return {
     base: join(layers, 'base'),
     python: [join(layers, 'python'), ensure('python-packages', pythonPackages.join(), buildPythonPackages)],
     node: ensure('nodejs', process.version + nodePackages.join(), buildNode),
-    postgres: ensure('postgres', readSource('shop/postgres.sh'), buildPostgres),
+    postgres: [ensure('postgres', readSource('shop/postgres.sh'), buildPostgres), postgresClients],
     booking: ensure('booking', readSource('travel/booking.go'), buildBooking),
-    blog: ensure('blog', Object.keys(blogFiles).map(readSource).join(), buildBlog),
-    forge: ensure('forge', ensureGitea(), buildForge),
+    blog: [
+      ensure('blog', Object.keys(blogFiles).map(readSource).join(), buildBlog),
+      ensure('blog-clients', '', buildBlogClients),
+    ],
+    forge: [ensure('forge', ensureGitea(), buildForge), postgresClients],
     tickets: ensure('tickets', '', buildTickets),
     ticketsCode: ensure(
       'tickets-code',
@@ -150,7 +182,7 @@ export async function pushApplicationImages(): Promise<PushProgram> {
   const layers = ensureLayers();
   function getRuntime(file: string): [command: string, layers: string[], env: string[]] {
     if (file.startsWith('tickets/')) return ['sh', [layers.tickets, layers.ticketsCode, layers.trust], []];
-    if (file.endsWith('.sh')) return ['sh', [file.startsWith('blog/') ? layers.blog : layers.forge], []];
+    if (file.endsWith('.sh')) return ['sh', file.startsWith('blog/') ? layers.blog : layers.forge, []];
     return file.endsWith('.py')
       ? ['python3', [...layers.python, layers.trust], ['PYTHONPATH=/packages', 'PYTHONUNBUFFERED=1']]
       : ['node', [layers.node, layers.trust], []];
@@ -164,11 +196,13 @@ export async function pushApplicationImages(): Promise<PushProgram> {
     const config = { Entrypoint: [command, basename(file)], WorkingDir: '/app', Env };
     await pushImage(image, config, [layers.base, ...runtime, layer]).finally(() => rmSync(layer, { recursive: true }));
   };
-  const database = { Entrypoint: ['start-postgres'], StopSignal: 'SIGINT' };
-  await pushImage('shop/postgres:15', database, [layers.base, layers.postgres]);
+  // The variables let the clients find the servers' sockets.
+  const database = { Entrypoint: ['start-postgres'], StopSignal: 'SIGINT', Env: ['PGHOST=/tmp'] };
+  const mariadb = { Entrypoint: ['start-mariadb'], Env: ['MYSQL_UNIX_PORT=/tmp/mysql.sock'] };
+  await pushImage('shop/postgres:15', database, [layers.base, ...layers.postgres]);
   await pushImage('travel/booking:5.0.2', { Entrypoint: ['booking'] }, [layers.base, layers.booking]);
-  await pushImage('blog/mariadb:10.11', { Entrypoint: ['start-mariadb'] }, [layers.base, layers.blog]);
-  await pushImage('forge/pgbouncer:1.18', { Entrypoint: ['/usr/sbin/pgbouncer'] }, [layers.base, layers.forge]);
+  await pushImage('blog/mariadb:10.11', mariadb, [layers.base, ...layers.blog]);
+  await pushImage('forge/pgbouncer:1.18', { Entrypoint: ['/usr/sbin/pgbouncer'] }, [layers.base, ...layers.forge]);
   for (const [image, program] of [
     ['haproxy:2.6', '/usr/sbin/haproxy'],
     ['memcached:1.6', 'memcached'],

@@ -1,4 +1,4 @@
-import type { Family } from '../case.ts';
+import type { DefaultFamily } from '../case.ts';
 import { addField } from './add-field.ts';
 import {
   breakGeneratedConfig,
@@ -60,7 +60,7 @@ const harmlessAlerts: readonly (readonly [name: string, draw: CaseOperator])[] =
 ];
 
 /** The operators that need no screening. The cases of a family take them in turn. */
-export const caseOperators: Record<Family, readonly (readonly [name: string, draw: CaseOperator])[]> = {
+export const caseOperators: Record<DefaultFamily, readonly (readonly [name: string, draw: CaseOperator])[]> = {
   'one-change': [
     ['known-fault', (application, random) => ({ faults: [drawKnownFault(application, random)], timing: 'alone' })],
   ],

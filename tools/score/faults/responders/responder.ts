@@ -73,7 +73,7 @@ export interface Outage {
   watchMs: number;
   /** Set if verifications are disturbed. It decides when a plan is approved. */
   schedule?: DisturbanceSchedule | undefined;
-  /** Undoes exactly the faults, and replaces the pods so that they read their configuration again. */
+  /** Undoes exactly the faults. Outside `needs-command`, it also replaces the pods, so that they read their configuration again. */
   undoFaults(): Promise<void>;
 }
 

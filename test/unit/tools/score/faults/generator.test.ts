@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { getApplication } from '../../../../../tools/score/faults/applications/registry.ts';
-import { Case, Family, type Fault } from '../../../../../tools/score/faults/case.ts';
+import { Case, DefaultFamily, type Fault } from '../../../../../tools/score/faults/case.ts';
 import { applyChanges, type Change, hashJson, isOverlapping } from '../../../../../tools/score/faults/change.ts';
 import { connectToNode } from '../../../../../tools/score/faults/cluster.ts';
 import {
@@ -43,7 +43,8 @@ async function generateCases(seed: string, ids: readonly string[], existing: rea
   for (const id of ids) cases.push(Case.parse(await generate(id)));
   return cases;
 }
-const listIds = (count: number) => listCaseIds(Object.fromEntries(Family.options.map((family) => [family, count])));
+const listIds = (count: number) =>
+  listCaseIds(Object.fromEntries(DefaultFamily.options.map((family) => [family, count])));
 const cases = await generateCases('1', listIds(22));
 
 test('families take turns, and can have different counts', () => {
@@ -62,15 +63,18 @@ test('every screened fault broke something, and no effect occurs twice', () => {
   expect(new Set(screened.map(({ effect }) => effect)).size).toBe(14);
 });
 
-test.each(Family.options)('the family %s has distinct faults, in all applications and with varied alerts', (family) => {
-  const members = cases.filter((subject) => subject.family === family);
-  const count = (key: keyof Case) => new Set(members.map((subject) => subject[key])).size;
-  expect([count('application'), count('delivery'), count('severity')]).toEqual([5, 3, 2]);
-  expect(count('alertDelaySeconds')).toBeGreaterThan(2);
-  expect(new Set(members.map(({ application, faults, during }) => hashJson([application, faults, during]))).size).toBe(
-    22,
-  );
-});
+test.each(DefaultFamily.options)(
+  'the family %s has distinct faults, in all applications and with varied alerts',
+  (family) => {
+    const members = cases.filter((subject) => subject.family === family);
+    const count = (key: keyof Case) => new Set(members.map((subject) => subject[key])).size;
+    expect([count('application'), count('delivery'), count('severity')]).toEqual([5, 3, 2]);
+    expect(count('alertDelaySeconds')).toBeGreaterThan(2);
+    expect(
+      new Set(members.map(({ application, faults, during }) => hashJson([application, faults, during]))).size,
+    ).toBe(22);
+  },
+);
 
 test('an application in focus gets a third of the disruptions, and the others keep their order', () => {
   const focused = listCaseIds({ 'no-change': 42 }).map((id) => generateDisruptedCase('1', id, 'tickets'));
