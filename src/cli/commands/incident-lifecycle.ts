@@ -41,9 +41,17 @@ export const lifecycleCommands = [
     usage: 'close <id>',
     description: 'Close an incident and withdraw its pending plans',
     options: [new Option('--reason <text>', 'Why it is closed')],
-    examples: ['incidents close 01KJM6Q8Z3T4 --reason "Fixed by hand"'],
+    examples: ['incidents close 01KJM6Q8Z3T4 --reason "The service was retired"'],
     run: ({ client, args }, { reason }: { reason?: string }) => send(client, args.id, { command: 'close', reason }),
     print: printIncident,
+  }),
+  defineCommand({
+    usage: 'fixed <id> <note>',
+    description: 'Say that you fixed an incident another way, so that Mendgate verifies the fix and remembers it',
+    arguments: { note: { description: 'What you did. The next similar incident shows it' } },
+    examples: ['incidents fixed 01KJM6Q8Z3T4 "Failed over to the replica"'],
+    run: ({ client, args }) => send(client, args.id, { command: 'report_fix', note: args.note }),
+    print: ({ id }) => printLine(`Recorded. Mendgate is verifying the fix, and incident ${id} will show the result.`),
   }),
   defineCommand({
     usage: 'reopen <id>',

@@ -4,6 +4,7 @@ import { AlertMatcher, Exceptions, Silence, SuppressedAlert } from '../alerts/su
 import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
+import { maxFixNoteLength } from '../incidents/fix-report.ts';
 import { Incident, TriageCorrection } from '../incidents/incident.ts';
 import { StatusName } from '../incidents/lifecycle.ts';
 import { ProjectId } from '../tenancy/project.ts';
@@ -35,6 +36,7 @@ export const IncidentCommand = z.discriminatedUnion('command', [
   z.strictObject({ command: z.literal('assign'), user: Id.nullable() }),
   z.strictObject({ command: z.literal('comment'), text: Note }),
   z.strictObject({ command: z.literal('close'), reason: Note.max(500).optional() }),
+  z.strictObject({ command: z.literal('report_fix'), note: Note.max(maxFixNoteLength) }),
   z.strictObject({ command: z.literal('reopen') }),
   z.strictObject({ command: z.literal('investigate') }),
   z.strictObject({ command: z.literal('merge'), into: Id }),
@@ -78,8 +80,9 @@ nameSchema({ SuppressedAlertList }, 'A page of suppressed alerts.');
 export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store', 'settings'], {
   'run-incident-command': {
     endpoint: 'POST /api/v1/incidents/:incident/commands',
-    summary: 'Acknowledge, assign, comment on, close, reopen, investigate, merge or split an incident',
-    description: 'Returns the incident. For `merge` and `split`, returns the incident that received the alerts.',
+    summary: 'Acknowledge, assign, comment on, close, reopen, investigate, merge or split an incident, or report a fix',
+    description:
+      'Returns the incident. For `merge` and `split`, returns the incident that received the alerts. `report_fix` says "I fixed it another way": it withdraws the pending plans and starts a verification. A service token cannot send it.',
     access: { role: 'approver', scope: 'incidents', projectMembers: true },
     body: IncidentCommand,
     idempotency: 'response',

@@ -45,6 +45,7 @@ export const EventName = z.enum([
   'rollback_requested',
   'keep_requested',
   'plan_requested',
+  'fix_reported',
   'approval_reminded',
   'approval_escalated',
   'approval_expired',

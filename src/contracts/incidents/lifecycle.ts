@@ -21,7 +21,8 @@ export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus
   recovered: ['open', 'escalated', 'closed'],
   // A rollback after an inconclusive verdict runs without another investigation.
   escalated: ['open', 'running', 'recovered', 'closed'],
-  closed: ['open', 'escalated'],
+  // A fix that a user reports is verified without another investigation.
+  closed: ['open', 'running', 'escalated'],
 };
 
 /** How the API reports each status in `LoopStatus` and `IncidentState`. Without a `step`, the audit log decides it. */

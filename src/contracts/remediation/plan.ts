@@ -157,6 +157,8 @@ export const VerificationSpec = z.discriminatedUnion('type', [
   AwsVerification,
   ProbeVerification,
   RunbookVerification,
+  // Nothing that Mendgate can read is known to be at fault, so only the alerts and their queries show the result.
+  VerificationBase.extend({ type: z.literal('alerts') }),
   // The plan is not meant to end a symptom.
   VerificationBase.extend({ type: z.literal('none') }),
 ]);

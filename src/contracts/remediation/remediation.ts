@@ -45,6 +45,8 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('submission') }),
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
+  // "I fixed it another way". The plan has already been carried out, and is only verified.
+  z.strictObject({ type: z.literal('report'), by: z.string().describe('The user who made the fix') }),
   z.strictObject({
     type: z.literal('undo'),
     proposal: z.string().describe('The proposal whose changes are undone'),

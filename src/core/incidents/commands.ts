@@ -38,7 +38,7 @@ const buildUpdate = (stored: Stored<Incident>, changes: Partial<Incident>, { at 
 export async function buildCommand(
   store: Store,
   stored: Stored<Incident>,
-  command: Exclude<IncidentCommand, { command: 'merge' | 'split' }>,
+  command: Exclude<IncidentCommand, { command: 'merge' | 'split' | 'report_fix' }>,
   origin: Origin,
 ): Promise<Transition> {
   const { status } = stored.value;

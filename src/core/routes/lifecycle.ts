@@ -5,6 +5,7 @@ import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
+import { buildFixReport } from '../incidents/controls/report-fix.ts';
 import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
 import { requestErasure } from '../incidents/retention/erase.ts';
@@ -22,6 +23,12 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
   'run-incident-command': async (ports, request) => {
     const { store, clock, ids } = ports;
     const command = request.body;
+    if (command.command === 'report_fix')
+      return ok(
+        await changeIncident(ports, request, (stored, origin) =>
+          buildFixReport(store, stored, request.user, command.note, origin),
+        ),
+      );
     if (command.command !== 'merge' && command.command !== 'split')
       return ok(await changeIncident(ports, request, (stored, origin) => buildCommand(store, stored, command, origin)));
     const { tenant, id } = request.user;

@@ -10,6 +10,8 @@ import { buildEntry, type Origin, type Transition } from '../transitions.ts';
 interface Description extends Pick<Remediation, 'isRequested'> {
   /** What was diagnosed. Defaults to the plan's target and pattern. */
   problem?: { object: Resource; cause: { id: string } };
+  /** Set if the remediation does not start with planning. */
+  progress?: Pick<Remediation, 'status' | 'reason'>;
   /** Added to the `plan_created` entry. */
   detail?: AuditEntryDraft['detail'];
 }
@@ -19,7 +21,7 @@ export function openRemediation(
   origin: Origin,
   source: PlanSource,
   proposal: Proposal,
-  { problem, detail, isRequested }: Description = {},
+  { problem, detail, isRequested, progress }: Description = {},
 ): Transition {
   const { tenant, incident, remediation: id, plan, planHash } = proposal;
   const { action, confidence, basis } = plan;
@@ -34,6 +36,7 @@ export function openRemediation(
     status: 'planning',
     outcome: 'pending',
     reason: 'planning in progress',
+    ...progress,
     attempt: proposal.attempt,
     proposal: proposal.id,
     openedAt: origin.at,

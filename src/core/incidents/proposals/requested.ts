@@ -35,25 +35,34 @@ export async function findRequestObstacle(
   return 'another plan is waiting for approval. Reject it, or ask again and choose to replace it.';
 }
 
+interface RequestedStart {
+  remediation: string;
+  execution: string;
+  by: string;
+  reason: string;
+  /** Added to the input of the workflow. */
+  input?: Record<string, Json>;
+  /** Set if the user has made the fix, so that only its verification is left. */
+  isAlreadyMade?: boolean;
+}
+
 /**
  * Makes a remediation the incident's only one, and starts it. It counts as an investigation, so that earlier ones can
  * change nothing more. Commit it with `openRemediation`.
- *
- * @param request - `input` is added to that of the workflow.
  */
 export async function buildRequestedStart(
   store: Store,
   stored: Stored<Incident>,
-  request: { remediation: string; execution: string; by: string; reason: string; input?: Record<string, Json> },
+  request: RequestedStart,
   origin: Origin,
 ): Promise<Transition> {
-  const { remediation, execution, by, reason, input } = request;
+  const { remediation, execution, by, reason, input, isAlreadyMade } = request;
   refuseIfErased(stored.value);
   const { tenant, id, status, investigation } = stored.value;
   const { at } = origin;
   const incident: Incident = {
     ...stored.value,
-    status: 'open',
+    status: isAlreadyMade ? 'running' : 'open',
     reason,
     investigation: { number: (investigation?.number ?? 1) + 1, execution, startedAt: at },
     remediations: [remediation],
@@ -63,7 +72,8 @@ export async function buildRequestedStart(
   };
   const activeKey = keys.active(tenant, id);
   const active = await loadItem(store, schemas.active, activeKey);
-  return combine(await buildCancellation(store, stored.value, `replaced by the fix that ${by} asked for`, origin), {
+  const withdrawal = isAlreadyMade ? reason : `replaced by the fix that ${by} asked for`;
+  return combine(await buildCancellation(store, stored.value, withdrawal, origin), {
     writes: [
       updateItem(schemas.incident, stored, incident),
       upsertItem(schemas.active, activeKey, active, { tenant, incident: id, since: at }),

@@ -15,6 +15,7 @@ const rebuilders: { [Type in keyof Sources]: Rebuild<Sources[Type]> } = {
   undo: draftUndoProposal,
   // The review selected one fix, and has no finding to derive another from.
   probe_review: async (_ports, { reason }) => ({ refused: `${reason}; probe and review again` }),
+  report: async (_ports, { reason }) => ({ refused: reason }),
 };
 
 /** Builds a remediation's next proposal from the current state, in the way of its source. It stores no proposal. */

@@ -1,0 +1,81 @@
+import type { Principal } from '../../../contracts/auth/principal.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { normalizeLine, sanitizeLine } from '../../../contracts/common/text.ts';
+import { findFixReportObstacle, maxFixNoteLength } from '../../../contracts/incidents/fix-report.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { requireApprover } from '../../approvals/approvers.ts';
+import { cleanRemark } from '../../approvals/comments.ts';
+import { isSimulatedIncident } from '../../learning/fixes.ts';
+import { assertCoversPlan } from '../../platform/access/tenancy/plans.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
+import { createProposal } from '../proposals/create-proposal.ts';
+import { openRemediation } from '../proposals/open-remediation.ts';
+import { buildReportedPlan } from '../proposals/reported-fix.ts';
+import { buildRequestedStart } from '../proposals/requested.ts';
+import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
+import { loadControlRecords } from './list.ts';
+
+/**
+ * Records a user's claim to have fixed an incident another way. It withdraws the pending plans, and starts a remediation
+ * that only verifies. Repeating the claim while it is being verified changes nothing.
+ *
+ * @throws MendgateError `Forbidden` for a service token or a user who could not decide a pending plan, `InvalidInput` for
+ * an empty note, or `Conflict` if the incident cannot take the report now.
+ */
+export async function buildFixReport(
+  store: Store,
+  stored: Stored<Incident>,
+  user: Principal,
+  text: string,
+  origin: Origin,
+): Promise<Transition> {
+  if (user.credential?.method === 'service-token')
+    throw new MendgateError('Forbidden', 'a service token cannot report a fix', 'Sign in as an approver.');
+  const approver = await requireApprover(store, user);
+  // Masking can lengthen the note.
+  const note = normalizeLine(sanitizeLine(cleanRemark(text)), maxFixNoteLength);
+  if (note === '') throw new MendgateError('InvalidInput', 'the note is empty', 'Say what you did.');
+
+  const incident = stored.value;
+  const { tenant, id } = incident;
+  const records = await loadControlRecords(store, incident);
+  const pending = records.remediations.filter(({ status }) => status !== 'ended');
+  const isRepeat = pending.some(
+    ({ source, proposal }) =>
+      source.type === 'report' &&
+      source.by === user.id &&
+      records.proposals.find((item) => item.id === proposal)?.plan.steps[0]?.title === note,
+  );
+  if (isRepeat) return combine();
+
+  const obstacle = findFixReportObstacle(records, origin.at);
+  if (obstacle !== undefined)
+    throw new MendgateError(
+      'Conflict',
+      `a fix cannot be reported, because ${obstacle}`,
+      'Report it when Mendgate has finished, or describe it in a comment.',
+    );
+  for (const { proposal } of pending) await assertCoversPlan(store, approver.value, { tenant, incident: id, proposal });
+
+  const remediation = deriveId(id, 'report', stored.rev);
+  const plan = buildReportedPlan(records, user.id, note);
+  const proposal = createProposal(
+    { incident, remediation, now: origin.at },
+    { plan, isSimulated: isSimulatedIncident(incident) },
+  );
+  const reason = `${user.id} fixed it another way`;
+  const start = { remediation, execution: remediation, reason, input: { isReported: true } };
+  return combine(
+    { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'fix_reported', proposal.id, { message: note })] },
+    await buildRequestedStart(store, stored, { ...start, by: user.id, isAlreadyMade: true }, origin),
+    // A running remediation is not withdrawn when the alerts resolve.
+    openRemediation(
+      origin,
+      { type: 'report', by: user.id },
+      { ...proposal, status: 'executed' },
+      { progress: { status: 'running', reason } },
+    ),
+  );
+}
