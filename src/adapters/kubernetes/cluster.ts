@@ -3,7 +3,15 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { formatObjectRef, getApiVersion, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import {
+  formatObjectRef,
+  getApiVersion,
+  Kind,
+  KubeObject,
+  kinds,
+  type ObjectRef,
+  rbacGroup,
+} from '../../contracts/kubernetes/core.ts';
 import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getCollectionPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
@@ -27,7 +35,15 @@ export function createKubernetesCluster(
   const { description, unauthorizedHint } = connection;
   const caller: CallerInfo = { description, ...(unauthorizedHint !== undefined && { unauthorizedHint }) };
 
+  /** Reads one object of a kind that the reader may list but not get. */
+  const listByName = async ({ kind, namespace, name }: ObjectRef): Promise<KubeObject | undefined> => {
+    const collection = { apiVersion: getApiVersion(kind), kind, namespace, name, path: getApiPath(kind, namespace) };
+    const objects = await listCollection(transport, caller, limits, collection, {});
+    return objects.find(({ metadata }) => metadata.name === name);
+  };
+
   const get = async (ref: ObjectRef): Promise<KubeObject | undefined> => {
+    if (kinds[ref.kind].group === rbacGroup) return listByName(ref);
     const path = getApiPath(ref.kind, ref.namespace, ref.name);
     const response = await transport.read({ method: 'GET', path, maxBytes: maxObjectBytes });
     if (isObjectNotFound(response)) return undefined;

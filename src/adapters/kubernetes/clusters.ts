@@ -50,11 +50,14 @@ export function createKubernetesClusters(
       const config = configs.find((candidate) => candidate.id === id);
       const connect = config && findConnector(config, connectors);
       if (config === undefined || connect === undefined) throw unknownClusterError(id, configs, connectors);
-      if (config[identity] === undefined)
+      // A dry run that passes leads to an approval, after which nothing could run without an executor.
+      const needed = identity === 'dryRun' ? ([identity, 'executor'] as const) : [identity];
+      const missing = needed.find((name) => config[name] === undefined);
+      if (missing !== undefined)
         throw new MendgateError(
           'Forbidden',
-          `cluster ${id}: no ${getIdentityName(identity)} identity is configured`,
-          `Add the ${getIdentityName(identity)} identity to the cluster configuration.`,
+          `cluster ${id}: no ${getIdentityName(missing)} identity is configured`,
+          `Add the ${getIdentityName(missing)} identity to the cluster configuration.`,
         );
       const key = JSON.stringify([
         id,

@@ -1,8 +1,7 @@
 import type { RbacRule } from '../../contracts/deployment/clusters.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import { type Kind, kinds, rbacGroup } from '../../contracts/kubernetes/core.ts';
 import { customResources } from '../../contracts/kubernetes/custom-resources.ts';
-import { rbacTypes } from '../../contracts/kubernetes/rbac.ts';
 
 const readVerbs = ['get', 'list'] as const;
 
@@ -13,7 +12,7 @@ export const readerPermissions: readonly RbacRule[] = [
     resources: (Object.keys(kinds) as Kind[])
       .filter((kind) => kinds[kind].group === apiGroup)
       .map((kind) => kinds[kind].plural),
-    verbs: readVerbs,
+    verbs: apiGroup === rbacGroup ? (['list'] as const) : readVerbs,
   })),
   ...Object.values(gitOpsKinds).map(({ group, plural }) => ({
     apiGroup: group,
@@ -25,12 +24,11 @@ export const readerPermissions: readonly RbacRule[] = [
     resources: [...plurals],
     verbs: readVerbs,
   })),
-  { apiGroup: rbacTypes[0].group, resources: rbacTypes.map(({ plural }) => plural), verbs: ['list'] },
   { apiGroup: '', resources: ['pods/log'], verbs: ['get'] },
 ];
 
 const clusterWideResources: readonly string[] = [
-  ...[...Object.values(kinds), ...rbacTypes].filter(({ namespaced }) => !namespaced),
+  ...Object.values(kinds).filter(({ namespaced }) => !namespaced),
   // These are in the namespace of their controller, and are looked up across namespaces.
   ...Object.values(gitOpsKinds),
 ].map(({ plural }) => plural);

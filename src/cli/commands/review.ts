@@ -67,7 +67,7 @@ async function prompt(issue: Issue): Promise<Answer> {
   const output = process.stderr;
   const hasFixes = issue.fixes.length > 0;
   const key = await selectKey({
-    message: hasFixes ? `Decision for ${issue.service}` : `Decision for ${issue.service} (no automatic fix)`,
+    message: hasFixes ? `Decision for ${issue.service}` : `Decision for ${issue.service} (Mendgate has no fix)`,
     options: choices.filter(({ needsFixes }) => hasFixes || !needsFixes),
     output,
   });

@@ -49,6 +49,8 @@ export const Suspect = z.strictObject({
   intent: Intent.optional(),
   /** Added by planning: the reason that its author gave in an annotation or a comment. */
   statedReason: z.string().optional(),
+  /** Added by planning: the other texts that were added together with it. */
+  furtherReasons: z.array(z.string()).min(1).optional(),
   /** Added by planning, for display. */
   commits: ReversedChange.shape.commits,
   /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */

@@ -26,6 +26,7 @@ function listChecks(plan: Plan, dryRun: DryRunResult): Entry[] {
   const { summary, isServerSide } = describeDryRun(dryRun);
   return [
     ...toEntries('Dry run', summary),
+    ...toEntries('Permissions', dryRun.missingGrants),
     ...toEntries('Rollback', dryRun.rollback.ok ? describeRollback(plan, isServerSide) : 'none'),
     ...toEntries('Untested', dryRun.limitations),
   ];

@@ -14,20 +14,18 @@ export const SuggestedAction = z.strictObject({
   /** Where the values come from. Absent for advice. */
   source: ValueSource.optional(),
   message: z.string().optional(),
-  /** True if Mendgate has every parameter and can run the action. Otherwise the user has to apply it. */
+  /** True if Mendgate has every parameter and plans the action, whoever then runs it. */
   executable: z.boolean(),
   /** Set if Mendgate does not recommend it, but plans it if a user asks. */
   onRequest: z.literal(true).optional(),
   /** Set if its plan has effects that an approver must confirm separately. */
   needsConfirmation: z.literal(true).optional(),
-  /** Why Mendgate does not run a fix that it considered. */
+  /** Why Mendgate does not plan a fix that it considered. */
   refusal: z.string().optional(),
-  /** Set if `refusal` also tells the user how to apply the fix. */
-  isManual: z.literal(true).optional(),
   opinion: Opinion.optional(),
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
-nameSchema({ SuggestedAction }, 'A suggested fix, either executable after approval or manual.');
+nameSchema({ SuggestedAction }, 'A fix that Mendgate can plan, or advice.');
 
 /** Evidence about a pod also names that pod, the container if there is one, and the time of collection. */
 const FindingEvidence = EvidenceLine.extend({

@@ -41,6 +41,9 @@ export const Metadata = z.looseObject({
 export const KubeObject = z.looseObject({ apiVersion: text, kind: text, metadata: Metadata });
 export type KubeObject = z.infer<typeof KubeObject>;
 
+/** The API group of roles and their bindings. Mendgate may only list them. */
+export const rbacGroup = 'rbac.authorization.k8s.io';
+
 /** The supported kinds and their API paths. */
 export const kinds = {
   Pod: { group: '', version: 'v1', plural: 'pods', namespaced: true },
@@ -93,6 +96,10 @@ export const kinds = {
   Gateway: { group: 'gateway.networking.k8s.io', version: 'v1', plural: 'gateways', namespaced: true },
   HTTPRoute: { group: 'gateway.networking.k8s.io', version: 'v1', plural: 'httproutes', namespaced: true },
   Rollout: { group: 'argoproj.io', version: 'v1alpha1', plural: 'rollouts', namespaced: true },
+  Role: { group: rbacGroup, version: 'v1', plural: 'roles', namespaced: true },
+  RoleBinding: { group: rbacGroup, version: 'v1', plural: 'rolebindings', namespaced: true },
+  ClusterRole: { group: rbacGroup, version: 'v1', plural: 'clusterroles', namespaced: false },
+  ClusterRoleBinding: { group: rbacGroup, version: 'v1', plural: 'clusterrolebindings', namespaced: false },
 } as const;
 /** The name of a supported kind. */
 export const Kind = z.enum(Object.keys(kinds) as [keyof typeof kinds, ...(keyof typeof kinds)[]]);

@@ -10,7 +10,7 @@ import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
 import { DryRunMethod } from './dry-run.ts';
 import { SafetyWarning } from './safety.ts';
-import { FinalStep, isImpliedStep, PlanStep } from './step.ts';
+import { FinalStep, PlanStep } from './step.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The risk level of an action, from lowest to highest. */
@@ -174,6 +174,8 @@ export const DryRunResult = z.strictObject({
   warnings: z.array(z.string()),
   /** What the dry run cannot verify. Shown to the approver. */
   limitations: z.array(z.string()),
+  /** A sentence that says which grants would let Mendgate run the steps that it has no permission for. */
+  missingGrants: z.string().optional(),
 });
 export type DryRunResult = z.infer<typeof DryRunResult>;
 nameSchema({ DryRunResult }, 'The result of dry-running a plan and its rollback.');
@@ -259,7 +261,3 @@ export const Plan = z.strictObject({
 });
 export type Plan = z.infer<typeof Plan>;
 nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.');
-
-/** Whether a human must commit part of the plan. Its `preview` is the strategic merge patch. */
-export const needsManualCommit = ({ steps }: Plan): boolean =>
-  steps.some((step) => step.type === 'git.change' && step.pullRequest === undefined && !isImpliedStep(step));

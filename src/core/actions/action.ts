@@ -11,8 +11,6 @@ import type { RollbackOptions } from './kubernetes-steps.ts';
 /** The reason that an action does not apply, as a message for the user. */
 export interface ActionRefusal {
   refused: string;
-  /** Set if only a user can restore the object, and `refused` says how. The rest of its release can still be undone. */
-  isManual?: true;
 }
 
 /** One Kubernetes write. `object` is the current object, or the manifest to create. */
@@ -28,7 +26,7 @@ export type Write = {
   isRecreation?: true;
   /** Defaults to the source of the action's call. */
   source?: PlanStep['source'] | undefined;
-} & Pick<PlanStep, 'fieldSources'> &
+} & Pick<PlanStep, 'fieldSources' | 'byUser'> &
   (
     | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
     | { verb: 'create' | 'delete' }
@@ -85,7 +83,7 @@ export interface Action<P = unknown> {
   readonly risk: Risk;
   /** The permission group that a user opts into, such as `workloads`. */
   readonly group: string;
-  /** The Kubernetes writes it may make. Guardrails enforce them, and RBAC is generated from them. */
+  /** The Kubernetes writes that Mendgate may make for it. Guardrails enforce them, and RBAC is generated from them. */
   readonly rules: readonly WriteRule[];
   /** The kinds that `build` reads besides the target's. They are listed in the target's namespace, if it has one. */
   readonly reads: readonly Kind[] | ((targetKind: string) => readonly Kind[]);

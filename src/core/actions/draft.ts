@@ -15,7 +15,9 @@ export function draftAction(
   // Parameters are the only part of a patch that comes from redacted evidence. A revert also has some that it
   // only compares, so it checks what it writes. A sequence drafts each of its steps here.
   if (!isRevertAction(action.id) && action.id !== sequenceActionId && hasPlaceholder(call.params))
-    return { refused: `a value for ${action.id} was redacted because it looks like a secret: fix it manually` };
+    return {
+      refused: `a value for ${action.id} was redacted because it looks like a secret: enter it where the object is defined`,
+    };
   const params = action.params.safeParse(call.params);
   if (!params.success) return { refused: `the parameters for ${action.id} are invalid: ${formatIssues(params.error)}` };
   const draft = action.build(params.data, context);

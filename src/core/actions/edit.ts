@@ -21,7 +21,7 @@ export function findTarget({
 }: Pick<ActionContext, 'target' | 'cluster'>): { object: KubeObject } | ActionRefusal {
   const label = formatResource(target);
   const kind = Kind.safeParse(target.kind).data;
-  if (kind === undefined) return { refused: `Mendgate cannot change a ${target.kind}: fix it manually` };
+  if (kind === undefined) return { refused: `Mendgate has no action for objects of the kind ${target.kind}` };
   const found = cluster.get({ kind, namespace: target.namespace, name: target.name });
   if (found.is === 'unknown') return { refused: `${label} could not be read: ${found.reason}` };
   if (found.is === 'absent') return { refused: `${label} no longer exists: diagnose again` };

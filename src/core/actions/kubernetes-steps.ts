@@ -1,13 +1,20 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
 import { Kind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { CreateStep, DeleteStep, EvictStep, FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
+import type {
+  CreateStep,
+  DeleteStep,
+  EvictStep,
+  FieldChange,
+  PatchStep,
+  PlanStep,
+} from '../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { buildGuardedPatch } from './patch.ts';
 import { isOnlyRestart } from './restart.ts';
 
 /** The source of a step's values, and overrides for its defaults. */
-export interface StepOptions {
+export interface StepOptions extends Pick<PlanStep, 'byUser'> {
   source: ValueSource;
   title?: string;
   /** Marks a change that cannot be undone, such as growing a volume or running a Job. */
@@ -51,7 +58,7 @@ export function buildCreateStep(object: KubeObject, options: StepOptions): Creat
 }
 
 /** Builds an irreversible step that deletes this instance of an object. */
-export function buildDeleteStep(object: KubeObject, options: Pick<StepOptions, 'source' | 'title'>): DeleteStep {
+export function buildDeleteStep(object: KubeObject, options: Omit<StepOptions, 'irreversible'>): DeleteStep {
   return {
     type: 'kubernetes.delete',
     ...buildBase('Delete', object, { ...options, irreversible: true }),
@@ -68,7 +75,7 @@ export function buildDeleteStep(object: KubeObject, options: Pick<StepOptions, '
 export function buildEvictStep(
   owner: KubeObject,
   pods: readonly KubeObject[],
-  options: Pick<StepOptions, 'source' | 'title'>,
+  options: Omit<StepOptions, 'irreversible'>,
 ): EvictStep {
   const names = pods.length === 1 ? `pod ${pods[0]?.metadata.name}` : `${pods.length} pods`;
   return {
@@ -87,6 +94,7 @@ function buildBase(verb: string, { kind, metadata: { namespace, name } }: KubeOb
   const ref: ObjectRef = { kind: Kind.parse(kind), ...(namespace !== undefined && { namespace }), name };
   return {
     title: options.title ?? `${verb} ${kind} ${name}`,
+    ...(options.byUser && { byUser: options.byUser }),
     ref,
     effect: options.irreversible ? ('irreversible' as const) : ('reversible' as const),
     source: options.source,

@@ -9,7 +9,7 @@ import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts
 import type { Action, ActionContext, ActionRefusal } from './action.ts';
 import { recreationRules } from './changes/recreate.ts';
 import { applyDefaults, draftConfigMap, draftPatch, revertRules } from './changes/revert.ts';
-import { consumerKinds, explainManualKind, restartConsumers } from './changes/support.ts';
+import { consumerKinds, restartConsumers } from './changes/support.ts';
 import { listConsumers } from './consumers.ts';
 import { findTarget } from './edit.ts';
 import type { ChangeSummary } from './objects/define.ts';
@@ -51,7 +51,6 @@ export const patchObject: Action<z.infer<typeof Patch>> = {
   build({ edits, ...entered }, context) {
     const { target, cluster } = context;
     const { kind, namespace, name } = target;
-    if (!revertRules.some((rule) => rule.target === kind)) return { refused: explainManualKind(kind, 'change') };
     const isNew = kind === 'ConfigMap' && cluster.get({ kind, namespace, name }).is === 'absent';
     const found = isNew ? { object: { apiVersion: 'v1', kind, metadata: { namespace, name } } } : findTarget(context);
     if ('refused' in found) return found;

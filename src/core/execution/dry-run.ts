@@ -3,7 +3,7 @@ import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { hasRollback, isUserStep, leaveToUser } from '../../contracts/remediation/step.ts';
-import { explainDenial } from '../planning/permissions.ts';
+import { describeMissingGrants } from '../planning/permissions.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import { type DryRunContext, isResultUnknown, type StepDryRun } from './executors/executor.ts';
@@ -36,11 +36,15 @@ export async function dryRunSteps(
 ): Promise<{ dryRun: DryRunResult; steps: PlanStep[] }> {
   const results: Required<StepDryRun>[] = [];
   const steps: PlanStep[] = [];
+  const ungranted: PlanStep[] = [];
   const foreign = await findForeignTarget(context.ports.store, context.proposal);
   for (const [index, step] of context.proposal.plan.steps.entries()) {
     const { isDenied, ...result } =
       foreign === undefined ? await dryRunStep(step, { ...context, index }) : refuseTarget(foreign);
     steps.push(isDenied ? leaveToUser(step, `it has no permission to change ${formatName(step.ref)}`) : step);
+    // Planning has already left the step of a disabled AWS action to a user.
+    if (isDenied || (step.type === 'aws.change' && !context.ports.aws.actions.includes(step.change.action)))
+      ungranted.push(step);
     const defaults = { method: methods[step.type], warnings: [], limitations: [] };
     results.push({ ...defaults, ...result, rollback: getRollbackCheck(step, result) });
   }
@@ -52,6 +56,7 @@ export async function dryRunSteps(
     results.map((result) => result.rollback),
     ' ',
   );
+  const missingGrants = describeMissingGrants(context.proposal.plan, ungranted);
   const dryRun = redactJson({
     at: context.now,
     ok: forward.ok && rollback.ok,
@@ -60,6 +65,7 @@ export async function dryRunSteps(
     rollback,
     warnings: [...new Set(results.flatMap((result) => result.warnings))],
     limitations: [...new Set(results.flatMap((result) => result.limitations))],
+    ...(missingGrants && { missingGrants }),
   });
   return { dryRun, steps };
 }
@@ -77,9 +83,8 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepC
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
-    const reason = explainDenial(error.message, context.proposal.plan, step.ref);
-    if (error.code === 'Forbidden') return { ...skip(`skipped: ${reason}`), isDenied: true };
-    return { forward: { ok: false, message: `the dry run was rejected: ${reason}` } };
+    if (error.code === 'Forbidden') return { ...skip(`skipped: ${error.message}`), isDenied: true };
+    return { forward: { ok: false, message: `the dry run was rejected: ${error.message}` } };
   }
 }
 

@@ -42,9 +42,8 @@ import type { CheckedPlan } from './check-plan.ts';
 import { checkPlan } from './check-plan.ts';
 import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
-import { checkDraftedSteps } from './guardrails.ts';
-import { adaptToManagers } from './managed-objects.ts';
-import { survivesReconciliation } from './manual-commands.ts';
+import { checkDraftedSteps, leaveProtectedSteps } from './guardrails.ts';
+import { adaptToManagers, survivesReconciliation } from './managed-objects.ts';
 import { addsConsumers, listMitigations } from './mitigation.ts';
 import { findOpinion } from './opinions.ts';
 import { type DraftedCall, recognizeRestore } from './restored-values.ts';
@@ -72,9 +71,10 @@ export interface BuildPlanOptions {
 /** Timing alone is no reason to give access back. */
 const minConfidenceToWiden = 0.7;
 
-/** A refusal. It includes the draft if the change is sound, but Mendgate must not make it. */
+/** Why an action has no plan. */
 export type PlanRefusal = ActionRefusal & {
-  draft?: ActionDraft;
+  /** The title of the plan, if its change is sound but must be made at the source of the object. */
+  misplaced?: string;
   /** The title of the plan, if the safety check refused it. */
   unsafe?: string;
 };
@@ -99,6 +99,7 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
     options.chosenBy === undefined &&
     !isFromLlm &&
     findSuspect(analysis, call) === undefined &&
+    !isAdvised(analysis, action.id) &&
     ![...listDerivableActions(analysis.cause.id), ...replacementActions, repeatChange.id].includes(action.id)
   )
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };
@@ -113,14 +114,17 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   if (manager?.isGitOps && options.chosenBy === 'runbook')
     return {
       refused: `${formatResource(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
-      draft,
     };
 
-  const assembled = assemblePlan(options, action, drafted, manager);
+  const assembled = leaveProtectedSteps(assemblePlan(options, action, drafted, manager), guardrails);
   const checked = checkPlan(assembled, options);
   if ('refused' in checked) {
     const { is, ...refusal } = checked;
-    return { ...refusal, ...(is === 'manual' && { draft }), ...(is === 'unsafe' && { unsafe: draft.title }) };
+    return {
+      ...refusal,
+      ...(is === 'misplaced' && { misplaced: draft.title }),
+      ...(is === 'unsafe' && { unsafe: draft.title }),
+    };
   }
   const stepCheck = checkDraftedSteps(assembled, guardrails);
   if (!stepCheck.ok) return { refused: stepCheck.message };
@@ -137,6 +141,10 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
       (widensOnGuess ? 'it would widen access, and the change is not certain to be the cause' : undefined),
   };
 }
+
+/** Whether the rule of a finding advises an action. */
+export const isAdvised = ({ recommendations = [] }: AnalysisResult, action: string): boolean =>
+  recommendations.some(({ id }) => id === action);
 
 const noAnalyzer = 'none';
 

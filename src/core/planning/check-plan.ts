@@ -10,7 +10,7 @@ import { listEffects } from '../actions/safety/effects/effects.ts';
 import type { SafetyRule } from '../actions/safety/rule.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { checkGuardrails } from './guardrails.ts';
+import { checkGuardrails, findProtectedNamespace } from './guardrails.ts';
 
 /** What a plan is checked against. */
 export interface CheckContext {
@@ -28,8 +28,8 @@ export interface CheckedPlan {
 
 /** Why a plan must not run. */
 export interface CheckRefusal extends ActionRefusal {
-  /** `manual` means that the change is sound, but that only a user may make it. */
-  is: 'manual' | 'restricted' | 'unsafe';
+  /** `misplaced` means that the change is sound, but must be made in the resource of the object's operator. */
+  is: 'misplaced' | 'restricted' | 'unsafe';
 }
 
 /**
@@ -43,27 +43,17 @@ export function checkPlan(
   { cluster, guardrails, findings }: CheckContext,
   rules?: readonly SafetyRule[],
 ): CheckedPlan | CheckRefusal {
-  const { refusals, warnings, advice, notes, lossy } = checkSafety({ plan, cluster, findings }, rules);
+  const { refusals, warnings: found, advice, notes, lossy } = checkSafety({ plan, cluster, findings }, rules);
   const [refusal] = refusals;
-  if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
-  // A sound change becomes a command for the user, which nobody confirms.
-  const ifSound = warnings.some(
-    ({ rule, needsConfirmation }) => ['unknown-effect', 'interruption'].includes(rule) && needsConfirmation,
-  )
-    ? 'restricted'
-    : 'manual';
+  if (refusal !== undefined) {
+    // The change is then described as advice, which nobody confirms.
+    const isSound = refusals.length === 1 && !found.some(({ needsConfirmation }) => needsConfirmation);
+    return { refused: refusal.message, is: refusal.rule === 'operator' && isSound ? 'misplaced' : 'unsafe' };
+  }
   const check = checkGuardrails(plan, guardrails);
-  if (!check.ok && check.field === 'namespace')
-    return { refused: `namespace ${check.found} is protected: fix it manually`, is: ifSound };
-  // The change is still right if it is made in the operator's resource.
-  if (refusal !== undefined)
-    return {
-      refused: refusal.message,
-      ...(refusal.isManual && { isManual: true }),
-      is: refusal.rule === 'operator' && refusals.length === 1 && !advice ? ifSound : 'unsafe',
-    };
   if (!check.ok) return { refused: check.message, is: 'restricted' };
 
+  const warnings = [...found, ...(rules ? [] : warnOfProtectedNamespaces(plan, guardrails))];
   const toConfirm = warnings.filter(({ needsConfirmation }) => needsConfirmation).map(({ message }) => message);
   const isLossy = ({ effect, ref }: PlanStep) =>
     effect === 'reversible' && lossy.some((resource) => toTargetKey(resource) === toTargetKey(ref));
@@ -81,6 +71,15 @@ export function checkPlan(
     ...(notes.length > 0 && { notes }),
   };
   return { plan: checked, advice };
+}
+
+/** No change in a protected namespace is routine, even though a user makes it. */
+function warnOfProtectedNamespaces(plan: Plan, guardrails: Guardrails): SafetyWarning[] {
+  const namespaces = new Set(plan.steps.flatMap((step) => findProtectedNamespace(step, plan, guardrails) ?? []));
+  return [...namespaces].map((namespace) => ({
+    rule: 'protected-namespace',
+    message: `Other workloads may depend on what runs in the protected namespace ${namespace}.`,
+  }));
 }
 
 /**

@@ -1,12 +1,13 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
-import { mapChildren } from '../../contracts/common/json.ts';
+import { isRecord, mapChildren } from '../../contracts/common/json.ts';
+import { formatCount } from '../../contracts/common/text.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/patch.ts';
 import { formatObjectRef } from '../evidence/finding.ts';
 import { createPseudonymizer } from '../platform/common/evidence-redactor.ts';
-import { parsePointer } from '../platform/common/json.ts';
+import { getValueAt, parsePointer } from '../platform/common/json.ts';
 import { createMasker } from '../platform/common/masking.ts';
 import { hasPlaceholder, isVariable } from '../platform/common/redaction.ts';
 
@@ -19,15 +20,67 @@ export function renderDiff(write: Write): string {
   const masker = createMasker(createPseudonymizer());
   const mask = (value: unknown) => masker.json(value, '');
   if (write.verb === 'patch') {
-    const paths = write.changes.map((change) => parsePointer(change.path) ?? []);
+    const changed = write.changes.map((change) => parsePointer(change.path) ?? []);
+    const versions = [object, applyChanges(object, write.changes)].map((version) => structuredClone(version));
+    const paths = [...changed, ...addContext(versions, changed)];
     // Whole lists are masked, because a secret in a container's `args` can follow its flag in `command`.
     const lists = paths.map(cutAtList);
-    const pick = (version: KubeObject) => pickPaths(mask(pickPaths(version, lists)), paths);
-    return renderFields(object, pick(object), pick(applyChanges(object, write.changes)));
+    const [before, after] = versions.map((version) => pickPaths(mask(pickPaths(version, lists)), paths));
+    return renderFields(object, before, after);
   }
   if (write.verb === 'create') return renderFields(object, undefined, mask(object));
   const removed = (write.verb === 'evict' && write.pods) || [object];
   return renderFields(object, mask(removed.map(formatObjectRef)), undefined);
+}
+
+type Path = readonly string[];
+
+/** A few values that are as short as a label are shown. Any others are counted. */
+const contextLimits = { count: 5, value: /^[\w.-]{0,63}$/ };
+const omissionKey = '...';
+
+/**
+ * Adds context to each map that an excerpt would show as empty, although fields stay in it.
+ *
+ * @param versions - The object before and after the change. A count of the fields that are left out is written to both.
+ * @returns The further paths to show.
+ */
+function addContext(versions: readonly KubeObject[], paths: readonly Path[]): Path[] {
+  const maps = versions.flatMap((version) => listHiddenMaps(version, paths));
+  return maps.flatMap(({ path, fields }) => {
+    const values = Object.values(fields);
+    const isShort = (value: unknown) => typeof value === 'string' && contextLimits.value.test(value);
+    // The other keys of a ConfigMap have nothing to do with the change, and could be secret.
+    if (path[0] !== 'data' && values.length <= contextLimits.count && values.every(isShort))
+      return Object.keys(fields).map((key) => [...path, key]);
+    for (const version of versions) {
+      const map = getValueAt(version, path);
+      if (map.found && isRecord(map.value)) map.value[omissionKey] = formatCount(values.length, 'unchanged field');
+    }
+    return [[...path, omissionKey]];
+  });
+}
+
+/** Lists the maps that have fields, but none on the given paths. An element of a list is recognized by its name. */
+function listHiddenMaps(value: unknown, paths: readonly Path[], path: Path = []): HiddenMap[] {
+  if (typeof value !== 'object' || value === null || paths.some(({ length }) => length === 0)) return [];
+  const fields = { ...value } as Record<string, unknown>;
+  const present = [...Map.groupBy(paths, ([head = '']) => head)].filter(([head]) => Object.hasOwn(fields, head));
+  if (present.length > 0)
+    return present.flatMap(([head, own]) =>
+      listHiddenMaps(
+        fields[head],
+        own.map((item) => item.slice(1)),
+        [...path, head],
+      ),
+    );
+  const isNamedElement = /^\d+$/.test(path.at(-1) ?? '') && hasName(value);
+  return Array.isArray(value) || isNamedElement || Object.keys(fields).length === 0 ? [] : [{ path, fields }];
+}
+
+interface HiddenMap {
+  path: Path;
+  fields: Record<string, unknown>;
 }
 
 function cutAtList(path: readonly string[]): readonly string[] {

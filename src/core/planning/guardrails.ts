@@ -5,9 +5,17 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
-import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
+import {
+  type FieldChange,
+  isUserStep,
+  type KubernetesStep,
+  leaveToUser,
+  type PatchStep,
+  type PlanStep,
+  targetsCluster,
+} from '../../contracts/remediation/step.ts';
 import { type Action, listRules } from '../actions/action.ts';
-import { findAction, listCallParts } from '../actions/registry.ts';
+import { actions, findAction, listCallParts } from '../actions/registry.ts';
 import { assessRisk } from '../actions/risk.ts';
 import type { Effect } from '../actions/safety/effects/effects.ts';
 import { listEffects } from '../actions/safety/effects/effects.ts';
@@ -75,10 +83,17 @@ interface Violation {
 /** Success, or the first violation. */
 export type GuardrailResult = { ok: true } | { ok: false; field: string; found: string; message: string };
 
-/** Checks the effects of any plan against an owner's limits: protected namespaces, disabled actions and the largest values. */
+/**
+ * Checks the effects of any plan against an owner's limits. Disabled actions and the largest values apply to every step.
+ * Only a user's step may change a protected namespace, or a kind that Mendgate is never permitted to write.
+ */
 export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailResult {
-  const namespace = findProtectedNamespace(plan, guardrails);
+  const own = [...plan.steps, ...(plan.finalSteps ?? [])].filter((step) => !isUserStep(step));
+  const [namespace] = own.flatMap((step) => findProtectedNamespace(step, plan, guardrails) ?? []);
   if (namespace !== undefined) return toResult(toViolation('namespace', namespace, 'only unprotected namespaces'));
+  const ungranted = own.filter(targetsCluster).find(({ ref }) => !isWrittenByAction(ref.kind));
+  if (ungranted !== undefined)
+    return toResult(toViolation('ref.kind', ungranted.ref.kind, 'only a user to change this kind'));
   const disabled = listPlanActions(plan).find((id) => guardrails.disabledActions.includes(id));
   if (disabled !== undefined) return refuseDisabledAction(disabled, plan);
   const effects = listEffects(plan);
@@ -88,9 +103,21 @@ export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailRe
   return toResult(effects.flatMap((effect) => findExcessiveValue(effect, guardrails) ?? [])[0]);
 }
 
-/** Checks that the steps which an action has drafted make only the writes that it declares, and are not too many. */
+/** Checks that the steps which an action has drafted leave to Mendgate only the writes that it declares, and are not too many. */
 export const checkDraftedSteps = (plan: Plan, guardrails: Guardrails): GuardrailResult =>
   toResult(findDraftViolation(plan, guardrails));
+
+/** Leaves to a user each step that has an effect in a protected namespace. */
+export const leaveProtectedSteps = (plan: Plan, guardrails: Guardrails): Plan => ({
+  ...plan,
+  steps: plan.steps.map((step) => {
+    const namespace = findProtectedNamespace(step, plan, guardrails);
+    return namespace === undefined ? step : leaveToUser(step, `namespace ${namespace} is protected`);
+  }),
+});
+
+const isWrittenByAction = (kind: string): boolean =>
+  actions.some(({ rules }) => rules.some((rule) => rule.kind === kind));
 
 function refuseDisabledAction(id: string, { action }: Plan): GuardrailResult {
   const subject = id === action.id ? `the action ${id}` : `the plan has the effect of the action ${id}, which`;
@@ -105,19 +132,20 @@ function toResult(violation: Violation | undefined): GuardrailResult {
   return { ok: false, field, found, message };
 }
 
-/** Finds a protected namespace in which a plan has an effect that no exception covers. */
-function findProtectedNamespace(plan: Plan, guardrails: Guardrails): string | undefined {
+/** Finds a protected namespace in which a step of a plan has an effect that no exception covers. */
+export function findProtectedNamespace(step: PlanStep, plan: Plan, guardrails: Guardrails): string | undefined {
   // An undo is allowed wherever its fix was.
   const own = [plan.action.id, ...(plan.action.id === undoActionId ? [plan.action.params.action] : [])];
-  const effects = listEffects(plan).map((effect) => ({ ...effect.resource, actions: listEquivalentActions(effect) }));
-  const isCovered = (namespace: string, actions: readonly string[]) =>
+  const effects = listEffects({ steps: [step] }).map((effect) => ({
+    ...effect.resource,
+    ids: listEquivalentActions(effect),
+  }));
+  const isCovered = (namespace: string, ids: readonly string[]) =>
     guardrails.protectedNamespaceExceptions.some(
-      (item) => item.namespace === namespace && item.actions.some((id) => own.includes(id) || actions.includes(id)),
+      (item) => item.namespace === namespace && item.actions.some((id) => own.includes(id) || ids.includes(id)),
     );
-  // A plan that still asks for values has no effects yet.
-  return (plan.steps.length > 0 ? effects : [{ ...plan.target, actions: [] }]).find(
-    ({ namespace = '', actions }) =>
-      guardrails.protectedNamespaces.includes(namespace) && !isCovered(namespace, actions),
+  return effects.find(
+    ({ namespace = '', ids }) => guardrails.protectedNamespaces.includes(namespace) && !isCovered(namespace, ids),
   )?.namespace;
 }
 
@@ -144,7 +172,7 @@ function findDraftViolation({ action: { id, risk, params }, steps, target }: Pla
 }
 
 function findScopeViolation(
-  { type, ref }: KubernetesStep,
+  { type, ref, byUser }: KubernetesStep,
   action: Action,
   params: Plan['action']['params'],
   target: Target,
@@ -154,7 +182,8 @@ function findScopeViolation(
     .flatMap((part) => listRules(part.action, part.target.kind))
     .filter((rule) => rule.kind === kind)
     .flatMap((rule) => rule.verbs);
-  if (!verbs.some((verb) => type === `kubernetes.${verb}`))
+  // The declared writes are those that Mendgate can be granted.
+  if (byUser === undefined && !verbs.some((verb) => type === `kubernetes.${verb}`))
     return toViolation('ref.kind', ref.kind, `only the writes that ${action.id} declares`);
   const isRun = type === 'kubernetes.delete' && ref.kind === 'Job' && target.kind === 'CronJob';
   const isChild = (ref.kind === 'Pod' || isRun) && ref.namespace === target.namespace;
@@ -166,6 +195,8 @@ function findScopeViolation(
 const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
 /** A revert also restores labels, and the fields of a ServiceAccount, which has no spec. */
 const revertibleField = /^\/(?:metadata\/labels|imagePullSecrets|automountServiceAccountToken)(?:\/|$)/;
+/** The kinds that only a user changes, such as a Role, have their content at the top level. */
+const contentField = /^\/(?!(?:metadata|status)(?:\/|$))/;
 
 function findContentViolation(step: KubernetesStep, isRevert: boolean): Violation | undefined {
   if (step.type === 'kubernetes.create') {
@@ -174,9 +205,8 @@ function findContentViolation(step: KubernetesStep, isRevert: boolean): Violatio
     return key === toTargetKey(step.ref) ? undefined : toViolation('manifest', key, 'the object that the step names');
   }
   if (step.type !== 'kubernetes.patch') return undefined;
-  const forbidden = step.changes.find(
-    ({ path }) => !editableField.test(path) && !(isRevert && revertibleField.test(path)),
-  );
+  const allowed = [editableField, ...(isRevert ? [revertibleField] : []), ...(isUserStep(step) ? [contentField] : [])];
+  const forbidden = step.changes.find(({ path }) => !allowed.some((field) => field.test(path)));
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
   return findPatchMismatch(step);
 }

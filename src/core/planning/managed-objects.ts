@@ -27,6 +27,10 @@ interface ManagedChange {
   write: Write;
 }
 
+/** One-time operations, and changes to fields that manifests do not set, are not reverted by GitOps tools. */
+export const survivesReconciliation = (id: string): boolean =>
+  /^(?:pod|node|rollout)\.|^(?:workload\.restart|job\.suspend)$/.test(id);
+
 /**
  * Replaces the writes to GitOps-managed objects with one change to their source, and says how to keep a fix to a Helm
  * release. Call it after the guardrails have checked the patches.
@@ -92,7 +96,11 @@ function adaptStep(step: PlanStep, managed: ManagedChange | undefined, inGit: re
   return {
     ...toGitStep(step, manager.name, changes.length > 0 || hasCommit ? changes : generated),
     ...(write.restart?.verb === 'patch' && {
-      restart: buildPatchStep(identified, write.restart.changes, { ...write.restart, source: step.source }),
+      restart: buildPatchStep(identified, write.restart.changes, {
+        ...write.restart,
+        source: step.source,
+        byUser: step.byUser,
+      }),
     }),
   };
 }
@@ -184,6 +192,7 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
   return {
     type: 'git.change',
     title: describeSync(step, manager),
+    ...(step.byUser && { byUser: step.byUser }),
     ref: step.ref,
     effect: step.effect,
     source: step.source,

@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
+import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
 
@@ -74,23 +75,28 @@ function toRule(kind: Kind, verb: Write['verb']): RbacRule {
   return { apiGroup, resources: [plural], verbs: verb === 'create' ? ['create', 'delete'] : [verb] };
 }
 
-const rbacDenial = /\bUser "[^"]*" cannot (?:patch|create|delete) /;
-
-/** Whether a dry run failed because Mendgate has no identity or permission for it, and not because of the change. */
-export const isAccessDenial = (message: string): boolean =>
-  rbacDenial.test(message) || /\bis not authorized to\b|\b(?:identity|role) is configured\b/.test(message);
-
-/** Adds the command that grants the group of a denied step to an RBAC denial. Any other message is returned unchanged. */
-export function explainDenial(message: string, plan: Pick<Plan, 'action' | 'target'>, denied: Target): string {
-  const grant = findGrant(plan, denied);
-  if (grant === undefined || !rbacDenial.test(message)) return message;
-  const { group, request } = grant;
-  const fix = /"system:serviceaccount:[^:]+:mendgate-/.test(message)
-    ? `Repeat "mendgate clusters connect" with ${request} added to --allow, or add it to cluster.allow in the Helm values,`
-    : `Run "mendgate clusters manifests --allow ${request} | kubectl apply -f -"`;
-  return `the action group "${group}" is not granted. ${fix} and plan again. The API server replied: ${message}`;
+/**
+ * Says which grants would let Mendgate run more of a plan itself. Returns undefined if none would, as for a kind that it
+ * never writes.
+ *
+ * @param denied - The steps that it has no permission for.
+ */
+export function describeMissingGrants(
+  plan: Pick<Plan, 'action' | 'target'>,
+  denied: readonly PlanStep[],
+): string | undefined {
+  const list = (values: readonly string[]) => [...new Set(values)].join(' ');
+  const groups = list(denied.filter(targetsCluster).flatMap(({ ref }) => findGrant(plan, ref) ?? []));
+  const awsActions = list(denied.flatMap((step) => (step.type === 'aws.change' ? step.change.action : [])));
+  const grants = [
+    groups && `connect the cluster with "--allow ${groups}", or add that to cluster.allow in the Helm values`,
+    awsActions && `add "${awsActions}" to awsActions (in local mode, --aws-action)`,
+    denied.some(({ type }) => type === 'docker.change') && 'start it on the Docker host with --docker-executor',
+  ].filter(Boolean);
+  return grants.length > 0 ? `To let Mendgate make such a change itself, ${grants.join(', and ')}.` : undefined;
 }
 
+/** Returns the value of `--allow` that covers a write of a plan. */
 function findGrant({ action: call, target }: Pick<Plan, 'action' | 'target'>, { kind, namespace }: Target) {
   const parts = listCallParts(call, target);
   const groups = parts.flatMap(({ action, target }) =>
@@ -98,13 +104,5 @@ function findGrant({ action: call, target }: Pick<Plan, 'action' | 'target'>, { 
   );
   const group = groups[0] ?? parts[0]?.action.group;
   if (group === undefined) return undefined;
-  return { group, request: namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group };
-}
-
-/** Lists the values of `--allow` that a plan's Kubernetes steps need. */
-export function listNeededGrants(plan: Plan): string[] {
-  const grants = plan.steps
-    .filter(({ type }) => type.startsWith('kubernetes.'))
-    .flatMap(({ ref }) => findGrant(plan, ref)?.request ?? []);
-  return [...new Set(grants)];
+  return namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
 }

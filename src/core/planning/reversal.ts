@@ -11,7 +11,6 @@ import {
 } from '../../contracts/changes/revert.ts';
 import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
-import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../contracts/remediation/plan.ts';
@@ -21,15 +20,13 @@ import type { ActionDraft, Write } from '../actions/action.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
 import { needsSymptom } from '../diagnosis/causes/registry.ts';
+import { quote } from '../diagnosis/changes/added-text.ts';
 import { getField } from '../evidence/changes/revert.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { redactText } from '../platform/common/redaction.ts';
 import { listMitigations, raisesMemory } from './mitigation.ts';
-
-const maxQuoteLength = 300;
 
 /** Whether some write replaces a value that a release set, or creates what it deleted. */
 export const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePart): boolean =>
@@ -49,7 +46,9 @@ export function describeReversal(
 ): ReversedChange | undefined {
   const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
-  const reason = describeReasons(objects, suspect) || suspect?.statedReason;
+  const main = describeReasons(objects, suspect) || (suspect?.statedReason ?? '');
+  const further = suspect?.furtherReasons?.filter((text) => !main.includes(text)) ?? [];
+  const reason = [main, ...further].filter(Boolean).join('; ');
   // Without a history, only the annotation shows that someone meant to stop or release a workload.
   const mayReverse = isRestored(call.source) || call.id === 'workload.scale' || call.id === 'rollout.resume';
   if (suspect === undefined && !(mayReverse && reason)) return undefined;
@@ -107,9 +106,6 @@ function isStopped({ spec }: KubeObject): boolean {
   const { replicas, paused, suspend } = asRecord(spec);
   return replicas === 0 || paused === true || suspend === true;
 }
-
-/** Makes an author's text safe to show. */
-export const quote = (text: string): string => truncateText(redactText(sanitizeLine(text)), maxQuoteLength);
 
 /** An edit by hand has no revision, and the source does not have it. */
 function formatSourceCommand(

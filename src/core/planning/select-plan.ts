@@ -63,7 +63,7 @@ export function selectPlan(options: SelectOptions): SelectResult {
     const inputError = refusals[0] ?? 'the problem has changed, so the values no longer apply';
     return selectPlan({ ...options, chosen: { ...chosen, inputs: undefined, inputError } });
   }
-  if (plan === undefined) return { refused: refusals[0] ?? finding.refusal ?? 'no automatic fix is available' };
+  if (plan === undefined) return { refused: refusals[0] ?? finding.refusal ?? 'Mendgate has no fix for this cause' };
   if (plan.opinion?.verdict === 'opposed' && chosen === undefined && !options.isAlternative)
     return { refused: `the LLM objects to "${plan.title}": ${plan.opinion.reason}` };
   return {

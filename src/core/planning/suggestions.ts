@@ -1,4 +1,5 @@
 import type { Intent } from '../../contracts/changes/revert.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { listBlamed, type Suspect } from '../../contracts/changes/suspect.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
@@ -8,7 +9,7 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { Risk, SourcedCall, Target } from '../../contracts/remediation/plan.ts';
-import { diffFields, findTarget } from '../actions/edit.ts';
+import { diffFields } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
@@ -16,13 +17,10 @@ import { wasHealthy } from '../diagnosis/causes/changes/suspect-change.ts';
 import { deriveActionCalls, type FindingContext, listOptionalCalls } from '../diagnosis/causes/derive.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
-import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { findLastGoodRevision } from '../evidence/cluster/workloads/revisions.ts';
 import { getClusterState } from '../evidence/state/cluster-state.ts';
-import type { ClusterState } from '../evidence/types.ts';
-import { buildPlan, toSteps } from './build-plan.ts';
+import { buildPlan, isAdvised, toSteps } from './build-plan.ts';
 import { addIntents } from './intent/intent.ts';
-import { appendManualCommand } from './manual-commands.ts';
 import { addOtherFaults } from './other-faults.ts';
 import { findDoubt, type RankedContext } from './recommendation.ts';
 
@@ -47,7 +45,7 @@ export function suggestFixes(
 }
 
 /**
- * Lists all remediations for an analysis result: derived fixes first, then manual recommendations in the analyzer's
+ * Lists all remediations for an analysis result: derived fixes first, then advice in the analyzer's
  * order. A fix is executable only if a plan can be built for it, and the evidence supports it.
  */
 export function suggestRemediations(
@@ -64,16 +62,17 @@ export function suggestRemediations(
   if (blamed?.intent?.advisesAgainstRevert)
     return [askAboutIntent(blamed, blamed.intent), ...derived.flatMap(offerOnRequest).slice(0, 1)];
   const complete = derived.filter(({ executable }) => executable);
-  const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
+  const advised = listAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.
   const others = derived
     .filter(({ id }) => !complete.some((item) => item.id === id))
-    .filter((fix, _, all) => !fix.refusal || [...manual, ...all].find((item) => item.refusal === fix.refusal) === fix);
+    .filter((fix, _, all) => !fix.refusal || [...advised, ...all].find((item) => item.refusal === fix.refusal) === fix);
   const suggestions = new Set([
     ...complete,
-    ...manual.map((advice) => others.find(({ id }) => id === advice.id) ?? advice),
+    ...advised.map((advice) => others.find(({ id }) => id === advice.id) ?? advice),
     ...others,
     ...listOptionalFixes(context),
+    ...(record.probes ? [] : listAdvisedFixes(advised, derived, context)),
   ]);
   return [...suggestions].map((item, index) => (index === 0 ? stripLeadingOr(item) : item));
 }
@@ -99,7 +98,7 @@ function listDerivedFixes(context: FindingContext, derive = deriveActionCalls): 
         id: 'escalate',
         params: {},
         risk: 'low',
-        message: `Fix it manually, because ${refusal}`,
+        message: `Mendgate has no fix, because ${refusal}`,
         refusal,
         executable: false,
       },
@@ -119,6 +118,41 @@ function applyDoubt(fix: SuggestedAction, context: RankedContext): SuggestedActi
 const listOptionalFixes = (context: FindingContext): SuggestedAction[] =>
   listDerivedFixes(context, ({ analysis }) => listOptionalCalls(analysis)).flatMap(offerOnRequest);
 
+/**
+ * Offers the advice that an action can carry out as it stands. The rules have not derived these calls, because something
+ * that only a user can judge decides whether they help.
+ */
+function listAdvisedFixes(
+  advised: readonly SuggestedAction[],
+  derived: readonly SuggestedAction[],
+  context: FindingContext,
+): SuggestedAction[] {
+  const isDerived = (id: string) =>
+    derived.some((fix) => fix.id === id || (id === 'workload.roll-back' && isRevertAction(fix.id)));
+  const open = advised.filter(({ id }) => isAdvised(context.analysis, id) && !isDerived(id));
+  return listDerivedFixes(context, () => open.flatMap((advice) => toAdvisedCall(advice, context) ?? [])).flatMap(
+    offerOnRequest,
+  );
+}
+
+function toAdvisedCall({ id, params, risk }: SuggestedAction, context: FindingContext): SourcedCall | undefined {
+  if (id !== 'workload.roll-back')
+    return findAction(id)?.params.safeParse(params).success ? { id, params, risk, source: 'estimate' } : undefined;
+  const revision = findRollback(context, params.revision)?.revision;
+  return (
+    revision && { id, params: { revision: revision.number, replicaSet: revision.replicaSet }, risk, source: 'earlier' }
+  );
+}
+
+/** Finds the workload of a finding, with the revision that advice names or else the last one that has worked. */
+function findRollback({ analysis, cluster }: FindingContext, named?: unknown) {
+  const workload = findWorkload({ cluster, target: analysis.object });
+  if ('refused' in workload) return undefined;
+  const { current, earlier } = getRevisions(cluster, workload);
+  const revision = earlier.find(({ number }) => number === named) ?? findLastGoodRevision(earlier) ?? earlier[0];
+  return { workload, current, revision };
+}
+
 const offerOnRequest = (fix: SuggestedAction): SuggestedAction[] =>
   fix.executable || fix.onRequest ? [{ ...fix, executable: false, onRequest: true }] : [];
 
@@ -131,8 +165,8 @@ function askAboutIntent({ object }: Suspect, intent: Intent): SuggestedAction {
 }
 
 function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAction {
-  const { analysis, cluster } = context;
-  const { id, params, target = analysis.object } = action;
+  const { analysis } = context;
+  const { id } = action;
   const result = buildPlan({ ...context, action });
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
@@ -147,25 +181,20 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
     }
     return { ...fix, message: executable ? result.plan.title : advice, executable };
   }
-  const { refused, draft, isManual } = result;
+  const { refused, misplaced } = result;
   const { inputs, ...call } = action;
-  const manager = findTargetManager(cluster, target);
-  const message =
-    draft === undefined || inputs !== undefined
-      ? `${advice}; however, ${refused}`
-      : appendManualCommand(id, draft.title, target, params, { manager, command: draft.preview });
-  return { ...call, message, refusal: refused, ...(isManual && { isManual }), executable: false };
+  const message = `${(inputs === undefined && misplaced) || advice}; however, ${refused}`;
+  return { ...call, message, refusal: refused, executable: false };
 }
 
-function listManualAdvice(context: FindingContext): SuggestedAction[] {
+function listAdvice(context: FindingContext): SuggestedAction[] {
   const { object, analyzer, recommendations = [] } = context.analysis;
-  const manager = findTargetManager(context.cluster, object);
   // Escalation is the last resort.
   const defaults: typeof recommendations = (getCause(analyzer)?.recommendations ?? [])
     .toSorted((a, b) => Number(a === 'escalate') - Number(b === 'escalate'))
     .map((id) => ({ id, message: recommendedActions[id].title }));
   return (recommendations.length > 0 ? recommendations : defaults).map(({ id, message, params = {} }) => {
-    const refused = id === 'workload.roll-back' ? checkRollbackAdvice(context) : undefined;
+    const refused = id === 'workload.roll-back' ? checkRollbackAdvice(context, params.revision) : undefined;
     if (refused !== undefined)
       return {
         id: 'escalate',
@@ -179,20 +208,20 @@ function listManualAdvice(context: FindingContext): SuggestedAction[] {
       id,
       params,
       risk: getRisk(id, object),
-      message: appendManualCommand(id, message, object, params, { manager }),
+      message,
       executable: false,
     };
   });
 }
 
 /** Returns the evidence against the advice to roll back, if there is any. */
-function checkRollbackAdvice({ analysis, cluster }: FindingContext): string | undefined {
+function checkRollbackAdvice(context: FindingContext, named: unknown): string | undefined {
+  const { analysis, cluster } = context;
   const { object: target, cause } = analysis;
   if (wasHealthy(analysis, target)) return 'the latest release worked until the failure began';
-  const workload = findWorkload({ cluster, target });
-  if ('refused' in workload) return undefined;
-  const { current, earlier } = getRevisions(cluster, workload);
-  const revision = findLastGoodRevision(earlier) ?? earlier[0];
+  const rollback = findRollback(context, named);
+  if (rollback === undefined) return undefined;
+  const { workload, current, revision } = rollback;
   // The pending change of a paused rollout has no revision yet.
   if (revision === undefined)
     return current?.number === 1 && !workload.normalized.spec.paused ? 'there is no earlier revision' : undefined;
@@ -202,11 +231,6 @@ function checkRollbackAdvice({ analysis, cluster }: FindingContext): string | un
   const { refusals, advice } = checkSafety({ plan: { steps, target, pattern: cause.id }, cluster });
   // The advice then says to make the change at the source.
   return refusals.find(({ rule }) => rule !== 'operator')?.message ?? advice;
-}
-
-function findTargetManager(cluster: ClusterState, target: Target): ResourceManager | undefined {
-  const found = findTarget({ cluster, target });
-  return 'refused' in found ? undefined : findResourceManager(found.object);
 }
 
 /** Rewords an alternative ("Or ...") that has become the first suggestion. */
@@ -223,7 +247,7 @@ function getRisk(id: string, { kind }: Target): Risk {
   return defaultRisk === 'low' && id !== 'escalate' && kind === 'StatefulSet' ? 'medium' : defaultRisk;
 }
 
-/** Returns the suggestions that Mendgate can execute, at once or after an approver enters their inputs. */
+/** Returns the suggestions that have a plan, at once or after an approver enters their inputs. */
 export const filterPlannable = (suggestions: readonly SuggestedAction[]): SourcedCall[] =>
   suggestions.filter(({ executable, inputs }) => executable || inputs !== undefined).flatMap(toCalls);
 
@@ -234,7 +258,6 @@ export const toCalls = ({
   message: _message,
   opinion: _opinion,
   refusal: _refusal,
-  isManual: _isManual,
   needsConfirmation: _needsConfirmation,
   source,
   ...call

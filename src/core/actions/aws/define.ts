@@ -38,7 +38,6 @@ export function defineAwsAction<K extends keyof typeof awsKinds, P>(
       if ('refused' in draft) return draft;
       const { title, solution, change } = draft;
       const preview = formatCommand(target, view, change);
-      if (!view.evidence.enabledActions.includes(fields.id)) return refuseDisabled(fields.id, target, preview);
       const drift = 'after' in change ? ' If infrastructure as code manages it, change it there too.' : '';
       return {
         title,
@@ -59,18 +58,23 @@ export const refuseUnread = (target: Resource, { aws }: ActionContext['cluster']
   refused: `${formatAwsRef(target)} could not be read: ${aws?.gaps[0]?.reason ?? 'not collected'}`,
 });
 
-/** Refuses an action that is not enabled, with the command for a human. */
-export const refuseDisabled = (id: AwsActionId, { account }: Resource, command: string): ActionRefusal => ({
-  refused: `${id} is not enabled; to do it yourself in account ${account}, run: ${command}`,
-});
-
-/** Builds the step that makes a change to the resource of a view. */
+/** Builds the step that makes a change to the resource of a view. A user runs it unless its action is enabled. */
 export const toAwsStep = (
   ref: Resource,
-  { state: { arn, uid } }: AwsView,
+  { state: { arn, uid }, evidence }: AwsView,
   change: AwsChange,
   fields: Pick<AwsStep, 'title' | 'effect' | 'idempotent' | 'confirmRollback'>,
-): AwsStepDraft => ({ type: 'aws.change', ...fields, ref, arn, ...(uid !== undefined && { uid }), change });
+): AwsStepDraft => ({
+  type: 'aws.change',
+  ...fields,
+  ...(!evidence.enabledActions.includes(change.action) && {
+    byUser: { reason: `the action ${change.action} is not enabled` },
+  }),
+  ref,
+  arn,
+  ...(uid !== undefined && { uid }),
+  change,
+});
 
 /** Counts the tasks or instances after the change. */
 export function countReplicas(change: AwsChange, { state }: AwsView): number {

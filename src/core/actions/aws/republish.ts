@@ -32,7 +32,6 @@ export function planRepublication(
   const edits = details.map((field) => ({ ...field, path: field.path.slice(2) })).filter(({ path }) => path.length > 0);
   const refuse = (reason: string): ActionRefusal => ({
     refused: `${reason}, and ${describeAbsent(version, stack)}`,
-    isManual: true,
   });
   if (edits.length === 0) return refuse(`what alias ${alias} served before was not recorded`);
   if (edits.some(({ path }) => path[0] === 'code')) return refuse(`the code of ${view.ref.name} has changed`);

@@ -17,7 +17,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { describeUndo, formatReleaseTitle } from '../changes/revert.ts';
-import { countReplicas, refuseDisabled, refuseUnread, toAwsStep } from './define.ts';
+import { countReplicas, refuseUnread, toAwsStep } from './define.ts';
 import { formatCommand, renderFields } from './preview.ts';
 import { describeRedeploy, formatReference, getStatus, listChangeReferences } from './references.ts';
 import { planRepublication, type Republication } from './republish.ts';
@@ -87,10 +87,9 @@ function draftOtherPart(part: ReleasePart, context: ActionContext, stack: string
   return omit([{ path: [], message: `${formatAwsRef(part.object)} is not restored, because ${restore.refused}` }]);
 }
 
-/** Refuses a restore without steps. If code has changed, the refusal is a manual fix, because it says how to redeploy. */
+/** Refuses a restore without steps. If code has changed, the refusal says how to redeploy. */
 const refuseEmpty = ({ omitted }: Restore): ActionRefusal => ({
   refused: omitted.map(({ message }) => message).join('; ') || 'the change has no setting to restore',
-  ...(omitted.some(isCode) && { isManual: true }),
 });
 
 /** Makes one draft of the restores, which are in the order of their parts. */
@@ -167,8 +166,7 @@ function draftPart(
 
   const changes = toChanges(target, allowed, republication);
   if (changes.length === 0) return omit(omitted);
-  const restore = toRestore({ object, view, fields, allowed, republication }, changes, omitted);
-  return requireEnabled(restore, context);
+  return toRestore({ object, view, fields, allowed, republication }, changes, omitted);
 }
 
 /** What is known about a resource whose restore has changes. */
@@ -198,12 +196,6 @@ function toRestore(basis: RestoreBasis, changes: readonly AwsChange[], omitted: 
     notes: [...(republication ? [republication.note] : []), ...deregistered.map(describeCopy)],
     replicas: Math.max(0, ...changes.map((change) => countReplicas(change, view))),
   };
-}
-
-/** Refuses a restore that needs an action which the administrator has not enabled. */
-function requireEnabled(restore: Restore, { cluster, target }: ActionContext): Restore | ActionRefusal {
-  const disabled = restore.steps.find(({ change }) => !cluster.aws?.enabledActions.includes(change.action));
-  return disabled ? refuseDisabled(disabled.change.action, target, formatCommands([restore])) : restore;
 }
 
 /** A resource with its present state and settings. */
@@ -243,7 +235,7 @@ function listEarlierValues(target: Target, fields: readonly FieldDiff[]): FieldD
   const masked = values.find(({ after = null }) => hasPlaceholder(after));
   if (masked === undefined) return values;
   return {
-    refused: `the earlier value of ${label(masked)} was masked because it looks like a secret: restore it manually`,
+    refused: `the earlier value of ${label(masked)} was masked because it looks like a secret: restore it from your own records`,
   };
 }
 

@@ -7,9 +7,9 @@ import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
-import { formatWrite, toDraft } from '../objects/define.ts';
+import { toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
-import { explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
+import { explainUngranted, type GroupsByKind, omit, restartConsumers, toRules } from './support.ts';
 
 /** Creating a kind also allows deleting it, so a kind that no other action creates has a group of its own. */
 const groups: GroupsByKind = {
@@ -37,7 +37,8 @@ export function draftRecreation(manifest: KubeObject, context: ActionContext): A
   if (refusal !== undefined) return refusal;
   const title = `Recreate ${target.kind} ${target.name}`;
   const solution = 'Create it from its last recorded state.';
-  const write = { verb: 'create', object, isRecreation: true } as const;
+  const byUser = Object.hasOwn(groups, target.kind) ? undefined : { reason: explainUngranted(target.kind, 'recreate') };
+  const write = { verb: 'create', object, isRecreation: true, byUser } as const;
   if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [write]);
   const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
   const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
@@ -67,27 +68,20 @@ function findObstacle(
   const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
   if (found?.is === 'found') return { refused: `${label} exists again: diagnose again` };
   if (kind === 'PersistentVolumeClaim')
-    return {
-      isManual: true,
-      refused: `a new ${label} would not have the data of the deleted one: bind its retained volume or restore a backup manually`,
-    };
+    return omit(
+      `a new ${label} would not have the data of the deleted one: bind its retained volume, or restore a backup`,
+    );
+  // Only its kubelet can register a node, and a namespace is deleted with everything in it.
+  if (kind === 'Node' || kind === 'Namespace')
+    return omit(
+      `a new ${label} would be empty: ${kind === 'Node' ? 'restart its kubelet, or replace the machine' : 'deploy its applications again'}`,
+    );
   const manager = findResourceManager(manifest);
-  const canRestoreInGit =
-    findResourceManager(object)?.isGitOps && Object.hasOwn(groups, target.kind) && !hasPlaceholder(object);
+  const canRestoreInGit = kind && findResourceManager(object)?.isGitOps && !hasPlaceholder(object);
   if (manager?.reverts && !canRestoreInGit)
-    return {
-      isManual: true,
-      refused: `${label} was managed by ${manager.name}, which would remove it again: restore it at the source`,
-    };
+    return omit(`${label} was managed by ${manager.name}, which would remove it again: restore it at the source`);
   if (hasPlaceholder(object))
-    return {
-      isManual: true,
-      refused: `values of ${label} were redacted because they look like secrets: create it from your own manifest`,
-    };
-  if (!Object.hasOwn(groups, target.kind)) {
-    const command = formatWrite({ verb: 'create', object });
-    const how = command.length > maxCommandLength ? 'apply its manifest from the change history' : `run ${command}`;
-    return { isManual: true, refused: `${explainManualKind(target.kind)}: to recreate it yourself, ${how}` };
-  }
+    return omit(`values of ${label} were redacted because they look like secrets: create it from your own manifest`);
+  if (kind === undefined) return omit(`${label} is a custom resource: apply its manifest from the change history`);
   return found?.is === 'unknown' ? { refused: `${label} could not be read: ${found.reason}` } : undefined;
 }

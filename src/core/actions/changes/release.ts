@@ -66,7 +66,7 @@ export const recreateObject: Action<z.infer<typeof Recreation>> = {
   build: (params, context) => draftRelease(draftRecreation(params.manifest, context), params, context),
 };
 
-/** Adds the other objects of a release to the draft for its target. One that Mendgate cannot restore is named. */
+/** Adds the other objects of a release to the draft for its target. One that cannot be restored exactly is named. */
 function draftRelease(
   main: ActionDraft | ActionRefusal,
   { others = [], ...own }: Omit<ReleasePart, 'object'> & { others?: ReleasePart[] | undefined },
@@ -76,20 +76,20 @@ function draftRelease(
   if (others.length === 0) return main;
   const restored = [{ ...own, object: context.target }];
   const writes = [...main.writes];
-  const manual = new Map<string, string>();
+  const omissions = new Map<string, string>();
   for (const part of others) {
     const draft = draftPart(part, context);
     if ('writes' in draft) {
       // A new checksum or restart time only made the pods read the other changes.
       if (!part.fields?.every(({ path }) => path.includes('annotations'))) restored.push(part);
       writes.push(...draft.writes);
-    } else if (draft.isManual)
-      manual.set(toTargetKey(part.object), `${formatName(part)} is not restored, because ${draft.refused}`);
+    } else if ('isOmission' in draft)
+      omissions.set(toTargetKey(part.object), `${formatName(part)} is not restored, because ${draft.refused}`);
     else return draft;
   }
-  const [mixed] = writes.flatMap(({ object }) => manual.get(toObjectKey(object)) ?? []);
+  const [mixed] = writes.flatMap(({ object }) => omissions.get(toObjectKey(object)) ?? []);
   if (mixed !== undefined) return { refused: `it would restart pods with half of a release: ${mixed}` };
-  const omitted = [...manual.values()];
+  const omitted = [...omissions.values()];
   const names = restored.map(formatName);
   const changes = restored.map((part) =>
     part.fields ? describeUndo(part.object, part.fields) : `Recreate ${formatName(part)}.`,

@@ -13,16 +13,9 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
-import { formatPointer, getValueAt, isJsonEqual } from '../../platform/common/json.ts';
+import { getValueAt, isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import {
-  type ActionContext,
-  type ActionDraft,
-  type ActionRefusal,
-  formatKubectl,
-  type Write,
-  type WriteRule,
-} from '../action.ts';
+import type { ActionContext, ActionDraft, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { listConsumers } from '../consumers.ts';
 import { canRestoreCredentials, changesCredentialLine, redactConfigMap, repeatsCredential } from '../credentials.ts';
 import { diffFields, findTarget } from '../edit.ts';
@@ -30,7 +23,7 @@ import { type ChangeSummary, containsCredential, toDraft } from '../objects/defi
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
 import { hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
-import { explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
+import { explainUngranted, type GroupsByKind, omit, restartConsumers, toRules } from './support.ts';
 
 /** RBAC cannot tell a revert from another patch, so a kind that other actions patch has their group. */
 const groups: GroupsByKind = {
@@ -47,6 +40,9 @@ const groups: GroupsByKind = {
   Node: 'nodes',
   ServiceAccount: 'service-accounts',
 };
+
+/** Whether an owner can let Mendgate patch any field of a kind. A user patches the other kinds. */
+export const isPatchGranted = (kind: string): boolean => Object.hasOwn(groups, kind);
 
 /** The writes of a revert, by the kind of its target. */
 export const revertRules: WriteRule[] = [
@@ -66,7 +62,8 @@ export function draftRevert(
 ): ActionDraft | ActionRefusal {
   const { target } = context;
   const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
-  if (!Object.hasOwn(groups, target.kind)) return refuseKind(context, fields);
+  if (!Kind.safeParse(target.kind).success)
+    return refuseWithEdits(`${target.kind} is a custom resource`, target, fields);
   const found = findTarget(context);
   if ('refused' in found) return found;
   const { object } = found;
@@ -78,10 +75,7 @@ export function draftRevert(
   const after = applyDefaults(object, result.object);
   const immutable = findImmutableField(object, after, fields);
   if (immutable !== undefined)
-    return {
-      refused: `${immutable} of ${formatResource(target)} cannot be changed in place: replace the object manually`,
-      isManual: true,
-    };
+    return omit(`${immutable} of ${formatResource(target)} cannot be changed in place: replace the object`);
   if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
     return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
   if (params.value !== undefined && containsCredential(params.value))
@@ -91,7 +85,7 @@ export function draftRevert(
     solution: describeUndo(target, fields),
   };
   if (asRecord(after.spec).paused === true && fields.some(({ path }) => path.includes('template')))
-    return { ...refusePaused(target), isManual: true };
+    return omit(refusePaused(target).refused);
   if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
   return draftPatch(context, summary, object, after);
 }
@@ -153,6 +147,11 @@ const immutableFields: Partial<Record<string, RegExp>> = {
   Service: /^spec\.clusterIPs?\b/,
   ResourceQuota: /^spec\.scope/,
   Node: /^(?:status|spec\.(?:podCIDRs?|providerID))\b/,
+  RoleBinding: /^roleRef\b/,
+  ClusterRoleBinding: /^roleRef\b/,
+  IngressClass: /^spec\.controller\b/,
+  PriorityClass: /^(?:value|preemptionPolicy)\b/,
+  StorageClass: /^(?:provisioner|parameters|reclaimPolicy|volumeBindingMode)\b/,
 };
 
 function findImmutableField(before: KubeObject, after: KubeObject, fields: readonly FieldDiff[]): string | undefined {
@@ -170,7 +169,8 @@ export function draftPatch(
   object: KubeObject,
   after: KubeObject,
 ): ActionDraft | ActionRefusal {
-  const patch = { verb: 'patch', object, changes: diffFields([], object, after) } as const;
+  const byUser = isPatchGranted(target.kind) ? undefined : { reason: explainUngranted(target.kind, 'change') };
+  const patch = { verb: 'patch', object, changes: diffFields([], object, after), byUser } as const;
   const [old, template] = [object, after].map((item) => getValueAt(item, getTemplatePath(item.kind)));
   if (isJsonEqual(old, template)) return toDraft(summary, [patch]);
   if (asRecord(after.spec).paused === true) return refusePaused(target);
@@ -199,7 +199,7 @@ export function draftConfigMap(
 ): ActionDraft | ActionRefusal {
   const { target } = context;
   const refuse = (reason: string) =>
-    fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: edit it manually` };
+    fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: edit it yourself` };
   const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
   const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
   // A patch that adds or removes a key tests all the others.
@@ -219,6 +219,9 @@ export function draftConfigMap(
   return toDraft({ ...summary, solution: `${summary.solution} ${restarts.solution}` }, [patch, ...restarts.writes]);
 }
 
+/** Keeps a diagnosis within the size limit of a stored item. The change history has the rest. */
+const maxEditsLength = 1500;
+
 /** Refuses, and says which values and lines to edit. */
 function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): ActionRefusal {
   const edits = fields.map((field) => {
@@ -229,46 +232,5 @@ function refuseWithEdits(reason: string, target: Target, fields: readonly FieldD
     const insertion = `add ${old} ${above ? `below ${JSON.stringify(above)}` : 'at the start'}`;
     return `in ${formatFieldName(path)}, ${after ? (before ? `replace ${lines} with ${old}` : `remove ${lines}`) : insertion}`;
   });
-  const command = formatKubectl(target, 'edit', target.kind.toLowerCase(), target.name);
-  return {
-    isManual: true,
-    refused: `${reason}: run "${command}" and ${truncateText(edits.join('; '), maxCommandLength)}`,
-  };
-}
-
-/** Refuses a kind that Mendgate does not write, with the command for a human. */
-function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): ActionRefusal {
-  const { target } = context;
-  const reason = explainManualKind(target.kind);
-  const found = Kind.safeParse(target.kind).success ? findTarget(context) : undefined;
-  const ops = fields.map((field) => toPatchOps(field, found && 'object' in found ? found.object : undefined));
-  const command = formatKubectl(
-    target,
-    'patch',
-    target.kind.toLowerCase(),
-    target.name,
-    '--type=json',
-    '-p',
-    JSON.stringify(ops.flat()),
-  );
-  // Adding or removing an element would move those that other operations refer to.
-  const movesElements = fields.length > 1 && fields.some(({ path }) => typeof path.at(-1) === 'object');
-  if (ops.includes(undefined) || movesElements || hasPlaceholder(fields) || command.length > maxCommandLength)
-    return refuseWithEdits(reason, target, fields);
-  return { isManual: true, refused: `${reason}: to revert it yourself, run \`${command}\`` };
-}
-
-/** Returns undefined if the position of a list element is unknown. */
-function toPatchOps({ path, before, after, context }: FieldDiff, object: KubeObject | undefined): object[] | undefined {
-  const keys = path.map((part, index) => {
-    if (typeof part === 'string') return part;
-    if (after === undefined && index === path.length - 1) return '-';
-    return listItems(getField(object, path.slice(0, index))).findIndex((item) => item[part.key] === part.value);
-  });
-  if (context !== undefined || keys.includes(-1)) return undefined;
-  const pointer = formatPointer(keys);
-  if (after === undefined) return [{ op: 'add', path: pointer, value: before }];
-  const write =
-    before === undefined ? { op: 'remove', path: pointer } : { op: 'replace', path: pointer, value: before };
-  return [{ op: 'test', path: pointer, value: after }, write];
+  return omit(`${reason}: edit ${formatResource(target)}, and ${truncateText(edits.join('; '), maxEditsLength)}`);
 }

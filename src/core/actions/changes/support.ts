@@ -47,13 +47,20 @@ export function restartConsumers(
   return { writes, solution: sentences.join(' ') };
 }
 
-/** Says why Mendgate leaves a kind to a human. */
-export function explainManualKind(kind: string, verb = 'restore'): string {
-  if (/^(?:Cluster)?Role(?:Binding)?$/.test(kind)) return 'Mendgate never changes RBAC';
-  return kind.endsWith('WebhookConfiguration')
-    ? 'Mendgate never changes admission webhooks'
-    : `Mendgate has no permission to ${verb} a ${kind}`;
+/** Whether the objects of a kind decide who may do what, or what the API server admits. */
+export const controlsAccess = (kind: string): boolean =>
+  /^(?:Cluster)?Role(?:Binding)?$|WebhookConfiguration$/.test(kind);
+
+/** Says why a user makes a write to a kind that no permission group covers. */
+export const explainUngranted = (kind: string, verb: 'change' | 'recreate'): string =>
+  controlsAccess(kind)
+    ? `it never changes ${kind.endsWith('WebhookConfiguration') ? 'admission webhooks' : 'RBAC'}`
+    : `it is never permitted to ${verb} objects of the kind ${kind}`;
+
+/** Why a change cannot be undone exactly. Unlike after any other refusal, the rest of its release can still be undone. */
+export interface Omission extends ActionRefusal {
+  isOmission: true;
 }
 
-/** A longer command does not fit in a notification. */
-export const maxCommandLength = 1500;
+/** Refuses a change that cannot be undone exactly. `refused` says in words what a user can do instead. */
+export const omit = (refused: string): Omission => ({ refused, isOmission: true });

@@ -87,7 +87,7 @@ export function readEditableTarget<T extends KubeObject>(
   const found = findTarget({ cluster, target });
   if ('refused' in found) return found;
   const [object] = createListParser(schema)([found.object]).valid;
-  if (object === undefined) return { refused: `${label} is malformed: fix it manually` };
+  if (object === undefined) return { refused: `${label} is malformed` };
   const owner = object.metadata.ownerReferences?.find(({ kind, controller }) => controller && !isBuiltInKind(kind));
   if (owner !== undefined && target.kind !== 'Node')
     return { refused: `${label} is controlled by ${owner.kind} ${owner.name}: make the change there` };

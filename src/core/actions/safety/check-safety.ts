@@ -66,7 +66,7 @@ export const safetyRules: readonly SafetyRule[] = [
 
 /** Why a plan must not run, and what its approver must know. Refusals and `advice` are clauses, and the rest sentences. */
 export interface SafetyResult {
-  refusals: { rule: SafetyRuleId; message: string; isManual?: true }[];
+  refusals: { rule: SafetyRuleId; message: string }[];
   /** Those that need a confirmation come first. */
   warnings: SafetyWarning[];
   /** Why the plan should not be recommended, if there is a reason. It is also among the warnings. */
@@ -103,7 +103,7 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
   const { settings = [], others = [] } = Object.groupBy(warning, ({ rule }) =>
     rule === setting.id ? 'settings' : 'others',
   );
-  const refusals = refusal.map(({ rule, message, isManual }) => ({ rule, message, ...(isManual && { isManual }) }));
+  const refusals = refusal.map(({ rule, message }) => ({ rule, message }));
   const length = toConfirm.reduce((sum, { message }) => sum + message.length, 0);
   if (toConfirm.length > confirmationLimits.count || length > confirmationLimits.length)
     refusals.push({

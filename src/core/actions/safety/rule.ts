@@ -15,8 +15,6 @@ export interface Objection {
   level: 'refusal' | 'advice' | 'confirmation' | 'warning' | 'note';
   /** A sentence without its final period. Only the rules for unknown effects and settings quote the value of a variable. */
   message: string;
-  /** Set if a refusal also tells the user what to do instead. */
-  isManual?: true;
   /** Set if the harm is known. The message then says what can be lost. */
   isDanger?: true;
   /** Set if an owner has reviewed the effect, by activating its runbook. */
@@ -41,8 +39,6 @@ const asDanger =
 
 /** Objects to a plan that cannot work. */
 export const refuse = atLevel('refusal');
-/** Objects to a plan that cannot work, with a message that becomes the user's next step. */
-export const refuseWithRemedy = (message: string): Objection[] => [{ level: 'refusal', message, isManual: true }];
 /** Objects to a plan that is harmful unless its approver knows better. */
 export const adviseAgainst = asDanger('advice');
 /** Objects to a plan that is probably useless or unwanted, although no harm is known. */

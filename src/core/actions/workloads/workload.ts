@@ -31,7 +31,7 @@ export interface Workload {
 export function findWorkload(context: Pick<ActionContext, 'target' | 'cluster'>): Workload | ActionRefusal {
   const { target, cluster } = context;
   const kind = templateKinds.find((item) => item === target.kind);
-  if (kind === undefined) return { refused: `the pod template of a ${target.kind} cannot be changed: fix it manually` };
+  if (kind === undefined) return { refused: `the pod template of a ${target.kind} cannot be changed` };
   const listed = cluster.list(kind, target.namespace);
   const inferred =
     listed.is === 'unknown' && isUncollected(listed.reason)
@@ -40,7 +40,7 @@ export function findWorkload(context: Pick<ActionContext, 'target' | 'cluster'>)
   const found = inferred === undefined ? findTarget(context) : { object: inferred };
   if ('refused' in found) return found;
   const parsed = normalizeWorkload(found.object);
-  if ('reason' in parsed) return { refused: `${formatResource(target)} has no readable pod template: fix it manually` };
+  if ('reason' in parsed) return { refused: `${formatResource(target)} has no readable pod template` };
   return { object: found.object, normalized: parsed.value, template: parsed.value.spec.template };
 }
 

@@ -1,4 +1,5 @@
 import type { ClusterState } from '../../evidence/types.ts';
+import { listAddedTexts, quote } from './added-text.ts';
 import { compareReplacedConfigMap } from './grouping.ts';
 import type { ReleaseReport } from './release.ts';
 import { type RankedRelease, toSuspects } from './suspects.ts';
@@ -17,12 +18,17 @@ export function reportRelease(cluster: ClusterState, release: RankedRelease): Re
   const others = suspect?.others?.map(
     ({ object, manifest }) => `${manifest ? 'the deletion of ' : ''}${object.kind} ${object.name}`,
   );
+  const objects = [object, ...(suspect?.others ?? []).map((part) => part.object)];
+  const texts = listAddedTexts(cluster, { object, at }, objects).filter(
+    ({ text }) => !suspect?.stopReason?.includes(text),
+  );
   const notes = [
     reason === 'dangling' && type === 'updated' && 'no Service has the new address',
     suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
+    ...texts.map(({ object, text }) => `added to ${object.kind} ${object.name} with it: "${quote(text)}"`),
     wasHealthyAfter && 'it worked until the failure began',
     others && `released with ${others.join(' and ')}`,
-    suspect === undefined && 'too large for a plan, so undo it manually',
+    suspect === undefined && 'too large for a plan that undoes it',
   ];
   return {
     change: { object, type, at, notBefore, by, revision, message: '', diff: type === 'updated' ? fields : [] },

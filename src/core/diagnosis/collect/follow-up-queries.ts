@@ -1,5 +1,5 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import { Kind, type KubeObject, type Pod } from '../../../contracts/kubernetes/core.ts';
+import { type Kind, type KubeObject, ObjectRef, type Pod } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { listBackendWorkloads } from '../../evidence/cluster/network/services.ts';
 import { listPodsOnNode } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -29,6 +29,8 @@ const maxUnhealthyPods = 3;
 const fullScanLogLimit = 150;
 const healthyLogSampleSize = 40;
 const maxReplicas = 3;
+/** An upgrade of the cluster changes dozens. */
+const maxChangedClusterRoles = 10;
 
 /**
  * Plans the next collection round: analyzer queries first, then logs of unhealthy workloads, then logs of healthy ones.
@@ -162,12 +164,15 @@ function getPlanningQueries(cluster: ClusterState, candidate: KubeObject): Evide
   return [...rollouts, ...logs.map((query): EvidenceQuery => ({ verb: 'logs', ...query }))];
 }
 
-/** Lists the kinds that have recorded changes, and the revisions of workloads whose pods are newer than a day. */
+/** Reads the objects that have recorded changes, and the revisions of workloads whose pods are newer than a day. */
 function getChangeQueries(cluster: ClusterState, namespace: string | undefined, candidates: readonly KubeObject[]) {
   const changes = cluster.signals('changes', namespace);
-  const changed = (changes.is === 'found' ? changes.items : []).flatMap(({ type, object }) =>
-    type && object.namespace ? (Kind.safeParse(object.kind).data ?? []) : [],
+  const refs = (changes.is === 'found' ? changes.items : []).flatMap(({ type, object }) =>
+    type ? (ObjectRef.safeParse(object).data ?? []) : [],
   );
+  const changed = refs.filter((ref) => ref.namespace).map(({ kind }) => kind);
+  // Every diagnosis lists the other cluster-scoped kinds. A cluster has too many roles for that.
+  const clusterRoles = refs.filter(({ kind }) => kind === 'ClusterRole' || kind === 'ClusterRoleBinding');
   const isRevised = (object: KubeObject) =>
     ['StatefulSet', 'DaemonSet'].includes(object.kind) &&
     (object.metadata.generation ?? 1) > 1 &&
@@ -175,9 +180,10 @@ function getChangeQueries(cluster: ClusterState, namespace: string | undefined, 
       ({ metadata }) => (ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0) < 86_400,
     );
   const kinds = new Set<Kind>([...changed, ...(candidates.some(isRevised) ? (['ControllerRevision'] as const) : [])]);
-  return [...kinds].map(
-    (kind): EvidenceQuery => ({ verb: 'list', kind, ...(namespace !== undefined && { namespace }) }),
-  );
+  return [
+    ...[...kinds].map((kind): EvidenceQuery => ({ verb: 'list', kind, ...(namespace !== undefined && { namespace }) })),
+    ...clusterRoles.slice(0, maxChangedClusterRoles).map((ref): EvidenceQuery => ({ verb: 'get', ...ref })),
+  ];
 }
 
 /** Lists the logs of a workload's first few failing pods. */

@@ -1,5 +1,4 @@
 import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
-import { rbacTypes } from '../../../contracts/kubernetes/rbac.ts';
 import type { ResourceType } from '../../platform/ports/cluster.ts';
 import { sha256Hex } from '../../platform/store/hash.ts';
 import { getDesiredState } from '../changes/desired-state.ts';
@@ -20,11 +19,9 @@ const recordedKinds: readonly Kind[] = [
   ...(['NetworkPolicy', 'PodDisruptionBudget', 'HorizontalPodAutoscaler', 'ResourceQuota', 'LimitRange'] as const),
   ...(['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'] as const),
   ...(['Namespace', 'Node', 'IngressClass', 'StorageClass', 'PriorityClass'] as const),
+  ...(['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'] as const),
 ];
-const builtInTypes: readonly ResourceType[] = [
-  ...recordedKinds.map((kind) => ({ kind, ...kinds[kind] })),
-  ...rbacTypes,
-];
+const builtInTypes: readonly ResourceType[] = recordedKinds.map((kind) => ({ kind, ...kinds[kind] }));
 
 /** Lists the built-in types, followed by the given custom resources. */
 export function listRecordedTypes(custom: readonly ResourceType[]): RecordedType[] {
@@ -36,7 +33,7 @@ export function listRecordedTypes(custom: readonly ResourceType[]): RecordedType
       .filter((type) => !isBuiltIn(type))
       .map((type) => {
         const id = `${type.kind}.${type.group}`;
-        const isAmbiguous = Object.hasOwn(kinds, type.kind) || rbacTypes.some(({ kind }) => kind === type.kind);
+        const isAmbiguous = Object.hasOwn(kinds, type.kind);
         return { ...type, id, label: isAmbiguous ? id : type.kind };
       }),
   ];

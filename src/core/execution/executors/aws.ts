@@ -3,7 +3,7 @@ import type { AwsDescription } from '../../../contracts/aws/evidence.ts';
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { formatFieldPath } from '../../../contracts/changes/change.ts';
-import { toMendgateError } from '../../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { describeAbsent, getStatus, listChangeReferences } from '../../actions/aws/references.ts';
@@ -42,7 +42,9 @@ export const awsExecutor: Executor<AwsStep> = {
 const refuse = (message: string): StepResult => ({ outcome: 'refused', message });
 
 async function findDryRunObstacle(step: AwsStep, { ports, proposal }: DryRunContext): Promise<string | undefined> {
-  if (!ports.aws.actions.includes(step.change.action)) return `${step.change.action} is not enabled`;
+  const { action } = step.change;
+  if (!ports.aws.actions.includes(action))
+    throw new MendgateError('Forbidden', `${action} is not enabled`, 'Add it to awsActions or --aws-action.');
   const account = await ports.aws.open(step.ref, 'reader', { session: proposal.id });
   const resource = await account.describe(AwsRef.parse(step.ref));
   return isSameResource(step, resource) ? findObstacle(step, step.change, resource) : describeMissing(step);

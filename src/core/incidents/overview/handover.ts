@@ -10,11 +10,8 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { Kind } from '../../../contracts/kubernetes/core.ts';
-import { awaitsOtherFault, type Proposal } from '../../../contracts/remediation/remediation.ts';
+import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
-import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
-import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
-import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { listControls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -23,8 +20,6 @@ import { describeLackOfFix, listRemedies } from './remedies.ts';
 const maxGaps = 3;
 const restoredNotice = 'The state before the fix was restored.';
 const choiceNotice = `Check whether the fix has helped, then choose "${controlLabels.keep}" or "${controlLabels.roll_back}".`;
-/** A longer command could be cut off where the text is shown. */
-const maxCommandLength = 400;
 
 /** Appends untrusted arguments to a command. */
 export const formatCommand = (command: string, ...words: string[]): string =>
@@ -96,7 +91,12 @@ export function describeHandover(facts: OverviewFacts) {
   const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
   const text = [...(rolledBack.length > 0 && looksResolved ? [restoredNotice] : []), ...listAdvice(facts)].join(' ');
   if (incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0)
-    return { state: 'escalated', label: 'Needs a manual fix', text, commands } as const;
+    return {
+      state: 'escalated',
+      label: plans.length > 0 ? 'Not fixed' : 'Mendgate has no fix',
+      text,
+      commands,
+    } as const;
   if (!incident.diagnosis?.starting?.length || !hasFiringAlerts(incident))
     return { state: 'unexplained', label: 'Cause unknown', text, commands } as const;
   const advice = 'Give the pods time to start. Mendgate checks them again, and tells you if it finds a cause.';
@@ -108,9 +108,8 @@ function listAdvice(facts: OverviewFacts): string[] {
   const { incident, reasoning, canQuote } = facts;
   const [finding] = incident.diagnosis?.findings ?? [];
   const plans = listCurrentPlans(facts);
-  const denials = plans.flatMap(({ proposal }) => describeDeniedPlan(proposal, canQuote) ?? []);
   const hasExpired = plans.some(({ remediation }) => remediation.outcome === 'expired');
-  const remedies = denials.length > 0 ? denials : canQuote && finding ? listRemedies(finding, facts) : [];
+  const remedies = canQuote && finding ? listRemedies(finding, facts) : [];
   const page = findMatchingPage(incident, reasoning)?.document;
   const advice = [
     ...remedies,
@@ -126,21 +125,6 @@ function listAdvice(facts: OverviewFacts): string[] {
       'Otherwise, investigate it manually or run a runbook for it.',
     ];
   return ['Look for the cause in the evidence, or run a runbook for it.'];
-}
-
-/** A plan that failed only for lack of access is still the fix, so a user can make the change or grant the access. */
-function describeDeniedPlan(proposal: Proposal, canQuote: boolean): string | undefined {
-  if (!isAccessDenial(getDryRunRefusal(proposal) ?? '')) return undefined;
-  const { title, preview, steps } = proposal.plan;
-  const lines = preview.split('\n');
-  const command = lines.length === steps.length ? lines.join(' && ') : '';
-  const grants = listNeededGrants(proposal.plan).join(' ');
-  const isShown = canQuote && /^.+$/.test(command) && command.length <= maxCommandLength && !hasPlaceholder(command);
-  return [
-    `Mendgate has no permission to run "${title}".`,
-    isShown ? `To make the change yourself, run \`${command}\`.` : 'To make the change yourself, see the plan.',
-    `Or ${grants ? `connect the cluster with \`--allow ${grants}\`` : 'grant the access'}, and investigate again.`,
-  ].join(' ');
 }
 
 /** Summarizes what the investigation has and has not established. */

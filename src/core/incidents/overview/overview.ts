@@ -22,7 +22,6 @@ import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { explainFinding, formatSubject } from './problem.ts';
 import { describeProgress } from './progress.ts';
-import { findManualRevert } from './remedies.ts';
 
 const maxAlertTitles = 3;
 const maxOthers = 3;
@@ -35,10 +34,10 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const isOver = isEscalated || incident.status === 'closed';
   const { headline, seen, ...explained } = explainIncident(facts);
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : explained.cause;
-  const manual = findManualRevert(incident.diagnosis?.findings[0]?.actions);
   // Instructions belong to the next step, and not also to what was done.
-  const isNextStep =
-    manual !== undefined && incident.reason.endsWith(manual) && text.toLowerCase().includes(manual.toLowerCase());
+  const isNextStep = incident.diagnosis?.findings[0]?.actions.some(
+    ({ refusal }) => refusal && incident.reason.endsWith(refusal) && text.toLowerCase().includes(refusal.toLowerCase()),
+  );
   const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;

@@ -30,25 +30,19 @@ export function listRemedies(finding: Finding, { proposals, operations }: Attemp
   const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
   const remedy =
     advice === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(advice)}`;
-  const manual = hasLesson ? undefined : findManualRevert(open);
-  const instructions = manual && !remedy?.includes(manual) ? manual : undefined;
+  // The reason that a change cannot be undone exactly also says what to do instead.
+  const obstacle = hasLesson ? undefined : open.find(({ source, refusal }) => source === 'history' && refusal)?.refusal;
+  const instructions = obstacle && !remedy?.includes(obstacle) ? obstacle : undefined;
   // The general advice about a change only says to ask its author, so the instructions for undoing it come first.
   const isGeneral = cause.id === suspectChange.id && fix?.id === 'escalate' && !fix.refusal;
   const remedies = isGeneral ? [instructions, remedy] : [remedy, instructions];
-  return [...remedies, warning?.message].flatMap((text) => (text ? toSentence(quoteCommand(text)) : []));
+  return [...remedies, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
 }
 
-/** Returns the instructions for undoing a change that Mendgate leaves to a user, such as one to RBAC. */
-export const findManualRevert = (actions: readonly SuggestedAction[] = []): string | undefined =>
-  actions.find(({ isManual }) => isManual)?.refusal;
-
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
-
-/** Without backticks, the period of the sentence would be copied with the command. */
-const quoteCommand = (text: string): string => text.replace(/: (kubectl [^`]+)$/, ': `$1`');
 
 /** Gives the advice for a finding that has no remedy. */
 export const describeLackOfFix = ({ actions }: Finding, hasPlans: boolean): string =>
   !hasPlans && actions.some(({ onRequest }) => onRequest)
     ? 'Mendgate recommends no fix. Look for the cause in the evidence, or ask for a fix that it offers as an option.'
-    : 'Mendgate has no further fix. Fix the cause manually.';
+    : 'Mendgate has no further fix. Look for a way to remove the cause in the evidence.';

@@ -31,13 +31,13 @@ export const ProposedPatch = z.strictObject({
 const operations =
   /^(?:object|change|pod|rollout)\.|^workload\.(?:set-resources|roll-back|restart|scale)$|^(?:pvc\.expand|job\.(?:recreate|delete|suspend)|node\.(?:un)?cordon)$/;
 
-/** Lists the actions that a model may call for an incident. */
+/** Lists the actions that a model may call for an incident. A user runs those that Mendgate may not. */
 export const listOfferedActions = ({ clusterState, guardrails }: InvestigationSubject): Action[] =>
   actions
     .filter(({ id, group }) => {
-      const enabled = clusterState.aws?.resources.length ? clusterState.aws.enabledActions : [];
-      if (id === revertActionIds.revert && enabled.length > 0) return true;
-      return group === 'aws' ? enabled.includes(id) : hasCluster(clusterState) && operations.test(id);
+      const hasAws = Boolean(clusterState.aws?.resources.length);
+      if (id === revertActionIds.revert && hasAws) return true;
+      return group === 'aws' ? hasAws : hasCluster(clusterState) && operations.test(id);
     })
     .filter(({ id }) => !guardrails.disabledActions.includes(id));
 

@@ -38,7 +38,7 @@ import { checkTarget, getSurroundings, isLinked, resolveObject } from './targets
 
 /** A plan that passed the check. */
 export interface AcceptedFix {
-  /** Not executable if an approver must enter a value, or if only a user may make the change. */
+  /** Not executable if an approver must enter a value. */
   action: SuggestedAction;
   /** The objects that its steps name, and the owners of the pods that they remove. */
   targets: Target[];
@@ -211,22 +211,17 @@ function checkCall(
     action: call,
     findings: diagnosis.findings,
   });
-  const fix = { targets, facts, suspects };
-  if ('refused' in built) {
-    const { refused } = built;
-    if (built.draft === undefined || call.inputs !== undefined) return { refused };
-    const message = `${draft.title}; ${refused}: ${draft.preview.replaceAll('\n', ' && ')}`;
-    const details = [`Mendgate cannot run it, and gives the user its command, because ${refused}.`];
-    return { ...fix, action: { ...call, message, refusal: refused, executable: false }, details };
-  }
+  if ('refused' in built) return { refused: built.refused };
   const { diff, warnings = [], action: planned, toConfirm } = built.plan;
+  const userReasons = new Set(built.plan.steps.flatMap(({ byUser }) => byUser?.reason ?? []));
   const details = [
     ...(call.inputs?.map((input) => `The approver is asked: ${describeInput(input)}`) ?? [diff]),
+    ...[...userReasons].map((reason) => `A user runs this change. Mendgate does not, because ${reason}.`),
     ...warnings.map(
       ({ message, needsConfirmation }) =>
         `${needsConfirmation ? 'The approver confirms separately' : 'Warning'}: ${message}`,
     ),
   ];
   const offer = { ...call, risk: planned.risk, message: draft.title, executable: !call.inputs };
-  return { ...fix, action: { ...offer, ...(toConfirm && { needsConfirmation: true }) }, details };
+  return { targets, facts, suspects, action: { ...offer, ...(toConfirm && { needsConfirmation: true }) }, details };
 }

@@ -18,6 +18,7 @@ import { formatWithResource } from '../../../contracts/diagnosis/observation.ts'
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
+import { addsText } from '../../diagnosis/changes/added-text.ts';
 import { hasEffect } from '../../diagnosis/changes/field-weight.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import { getRecentTermination, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
@@ -250,11 +251,14 @@ function describeChanges(cluster: ClusterState, namespaces: readonly (string | u
   );
   const changes = sortByTime(results.flatMap((result) => (result.is === 'found' ? result.items : [])));
   const keys = new Set([...focus.path.keys(), ...focus.configuration.map(toObjectKey)]);
-  const isNear = ({ object, type }: Change) => type !== 'created' && keys.has(toTargetKey(object));
+  const isNear = ({ object, type, diff = [] }: Change) =>
+    type !== 'created' && (keys.has(toTargetKey(object)) || (object.kind === 'Namespace' && diff.some(addsText)));
   // Inferred changes include the creation of everything in a new cluster.
   const shown = changes.filter(({ type, message, object }) => type || message !== 'created' || object.namespace);
   const isEffective = ({ object, diff = [] }: Change) =>
     diff.length === 0 ||
+    // An annotation in words can say why another change was made.
+    diff.some(addsText) ||
     diff.some((field) => hasEffect(field, object.kind, listSelectedLabels(cluster, object.namespace)));
   const {
     near = [],

@@ -6,7 +6,13 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { SafetyWarning } from '../../../contracts/remediation/safety.ts';
-import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import {
+  createsObject,
+  type GitStep,
+  isImpliedStep,
+  isUserStep,
+  type PlanStep,
+} from '../../../contracts/remediation/step.ts';
 import { isTrusted } from '../../../contracts/remediation/value-source.ts';
 import { escapeHiddenInLines } from '../../actions/safety/effects/quoting.ts';
 import { renderedEffects } from '../../actions/safety/rules/rendered-effects.ts';
@@ -61,6 +67,8 @@ export async function attachPullRequests(
   const plan = structuredClone(proposal.plan);
   let editQuestion: EditQuestion | undefined;
   const committed = listCommittedSteps(plan.steps);
+  // A pull request is a write by Mendgate too, so a user commits the whole of a change that has a step of theirs.
+  if (committed.some(({ step }) => isUserStep(step))) return proposal;
   // A pull request for only the objects whose source is known would undo part of a release.
   const sources = await openSources(ports, proposal, committed, caller).catch((error) => {
     plan.solution += describeRefusal(committed, toReason(error));

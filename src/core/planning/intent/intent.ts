@@ -9,6 +9,7 @@ import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listReferences } from '../../actions/consumers.ts';
+import { quote } from '../../diagnosis/changes/added-text.ts';
 import { showsNewFailure } from '../../diagnosis/graph/cluster-condition.ts';
 import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
@@ -21,11 +22,10 @@ import { readErrorText } from '../../evidence/logs/error-text.ts';
 import type { LogSignalKind } from '../../evidence/logs/signal.ts';
 import { listFailureSignals, listOngoingSignals, type PodLogSignal } from '../../evidence/logs/workload-signals.ts';
 import { type ClusterState, collectedNamespaces } from '../../evidence/types.ts';
-import { quote } from '../reversal.ts';
 import { findNewComment, listAuthoredParts, onlyAdds } from './authored-parts.ts';
 import { findMark } from './marks.ts';
 import { selectReleaseCommits } from './release-commits.ts';
-import { findStatedReason } from './stated-reason.ts';
+import { listStatedReasons } from './stated-reason.ts';
 
 /** The errors that mean that a server has understood its client and said no, with what the server then does. */
 const refusals: Partial<Record<LogSignalKind, string>> = {
@@ -54,7 +54,8 @@ export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
   const parts = listAuthoredParts(cluster, suspect);
   const changed = [...new Set(listParts(suspect).flatMap((part) => listConfiguredWorkloads(cluster, part)))];
   const [mark] = listParts(suspect).flatMap((part) => findMark(cluster, part) ?? []);
-  const reason = mark ?? findStatedReason(cluster, suspect, changed) ?? findNewComment(parts);
+  const [stated, ...further] = listStatedReasons(cluster, suspect, changed);
+  const reason = mark ?? stated ?? findNewComment(parts);
   const intent = mark
     ? toMarkedIntent(mark)
     : (suspect.intent ?? findIntent(cluster, suspect, { parts, changed, reason }));
@@ -63,6 +64,7 @@ export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
     ...suspect,
     ...(intent && { intent }),
     ...(reason && { statedReason: quote(reason) }),
+    ...(further.length > 0 && { furtherReasons: further.map(quote) }),
     ...(commits.length > 0 && { commits }),
   };
 }

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { buildManifests, renderManifestsYaml } from '../../../../src/adapters/kubernetes/manifests.ts';
-import { explainDenial, listActionGroups, resolveGrants } from '../../../../src/core/planning/permissions.ts';
+import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { describeMissingGrants, listActionGroups, resolveGrants } from '../../../../src/core/planning/permissions.ts';
 import { readText } from '../../../support/source-files.ts';
 
 /** Lists the writes that the manifests allow a Kubernetes group, as `verb resource in scope`. */
@@ -50,17 +51,16 @@ test.each(['unknown', 'nodes=shop', 'routing=', 'routing=a,', 'routing=*', 'rout
   expect(() => resolveGrants([request])).toThrow(expect.objectContaining({ code: 'InvalidInput' }));
 });
 
-test('an RBAC denial names the grant, and an admission denial does not', () => {
-  const denial = 'services "cart" is forbidden: User "dry-run" cannot patch resource "services"';
-  const explain = (id: string, target: string, step = target, message = denial) => {
-    const toRef = (kind: string) => ({ kind, namespace: 'shop', name: 'cart' });
-    return explainDenial(message, { action: { id, params: {}, risk: 'low' }, target: toRef(target) }, toRef(step));
-  };
-  expect(explain('service.set-port', 'Service')).toContain('--allow routing=shop |');
-  expect(explain('change.revert', 'Service')).toContain('--allow routing=shop |');
-  expect(explain('change.revert', 'ConfigMap', 'Pod')).toContain('--allow workloads=shop |');
-  expect(explain('change.recreate', 'Deployment')).toContain('--allow recreate-workloads=shop |');
-  expect(explain('service.set-port', 'Service', 'Service', 'exceeded quota')).toBe('exceeded quota');
+test.each([
+  ['service.set-port', 'Service', ['Service'], 'routing=shop'],
+  ['change.revert', 'Service', ['Service'], 'routing=shop'],
+  ['change.revert', 'ConfigMap', ['Pod', 'Deployment'], 'workloads=shop'],
+  ['change.recreate', 'Deployment', ['Deployment'], 'recreate-workloads=shop'],
+])('names the grant that %s on a %s lacks once', (id, target, denied, grant) => {
+  const toRef = (kind: string) => ({ kind, namespace: 'shop', name: 'cart' });
+  const steps = denied.map((kind) => ({ type: 'kubernetes.patch', ref: toRef(kind) }) as PlanStep);
+  const plan = { action: { id, params: {}, risk: 'low' }, target: toRef(target) } as const;
+  expect(describeMissingGrants(plan, steps)).toContain(`"--allow ${grant}"`);
 });
 
 test('the guide describes every group', () => {

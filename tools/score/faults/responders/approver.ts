@@ -7,9 +7,10 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { listRisks, reviewLabel } from '../../../../src/contracts/decision/risks.ts';
 import { formatEntry } from '../../../../src/contracts/decision/section.ts';
-import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
+import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
 import type { SafetyWarning } from '../../../../src/contracts/remediation/safety.ts';
+import { isUserStep } from '../../../../src/contracts/remediation/step.ts';
 import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
 import { applyChanges } from '../change.ts';
@@ -69,7 +70,7 @@ function findAnswer(
 /** Returns why the approver does not run a plan, if there is a reason. */
 function findRefusal({ installation: { namespaces } }: Outage, plan: Plan): 'outside' | 'manual' | undefined {
   if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
-  return needsManualCommit(plan) ? 'manual' : undefined;
+  return plan.steps.some((step) => step.type === 'git.change' && isUserStep(step)) ? 'manual' : undefined;
 }
 
 /** Whether the approval of a plan must wait, so that a disturbance hits its verification. */

@@ -39,7 +39,7 @@ const reservedFields: [ReservedKind, schema: RegExp][] = [
   ],
   [
     'address',
-    /\.(?:host|hostnames|hostAliases|dnsConfig|externalName)(?:\.|$)|^spec\.selector|\.(?:service|resource|backendRefs\.\*)\.(?:name|namespace|kind|group)$/,
+    /\.(?:host|hostnames|hostAliases|dnsConfig|externalName|addresses|clientConfig\.url)(?:\.|$)|^spec\.selector|\.(?:service|resource|backendRefs\.\*)\.(?:name|namespace|kind|group)$/,
   ],
 ];
 /** Every field of these decides who has access. */

@@ -12,6 +12,7 @@ import type { SettingChange } from '../../../evidence/settings/settings.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
+import { controlsAccess } from '../../changes/support.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
@@ -130,6 +131,10 @@ function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
       return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
         ? possibly(`the pods of ${label} may get a token, a cloud identity or a pull secret`)
         : [];
+    case 'Namespace':
+      return has(/^metadata\.labels/)
+        ? possibly(`the policies that select ${label} by its labels may no longer apply`)
+        : [];
     case 'Service': {
       const isExternal = /^(?:NodePort|LoadBalancer)$/.test(String(asRecord(after.spec).type));
       if (isExternal && has(/^spec\.type$/, (change) => change.before === 'ClusterIP'))
@@ -204,6 +209,7 @@ export const access: SafetyRule = {
       ...effect.objects.flatMap(({ before, after }) => (isNew(toTarget(after)) ? listWidenings(before, after) : [])),
       ...others.flatMap(listAccess),
       ...effect.effects.flatMap(listAwsAccess),
+      ...effect.effects.flatMap(listAccessControl),
     ];
     // Together with another sign of intent, this shows that someone meant to close it.
     const isUnwanted = effect.plan.reverses?.intent !== undefined;
@@ -219,6 +225,13 @@ function objectTo({ clause, isCertain }: Widening, isUnwanted: boolean): Objecti
   const message = `this widens access: ${clause}`;
   if (!isCertain) return (isUnwanted ? doubt : confirm)(message);
   return (isUnwanted ? adviseAgainst : confirmDanger)(`${message}. What is protected now can then be read or changed`);
+}
+
+/** Only the return to the state before the blamed change is known to have been in use. Anything else can grant any access. */
+function listAccessControl({ resource, source }: Effect): Widening[] {
+  if (!controlsAccess(resource.kind)) return [];
+  const clause = `${formatResource(resource)} may allow requests to the Kubernetes API that are refused now`;
+  return (source === 'history' ? possibly : certainly)(clause);
 }
 
 function listAwsAccess({ resource, field }: Effect): Widening[] {

@@ -19,7 +19,7 @@ import {
 import type { PlanEffect } from '../effect.ts';
 import { findObject } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
-import { noteLimit, type Objection, refuse, refuseWithRemedy, type SafetyRule, warn } from '../rule.ts';
+import { noteLimit, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** Fields whose new value names something that Mendgate may not read. */
 const unreadReferences: [field: RegExp, what: string][] = [
@@ -45,7 +45,7 @@ function checkAwsStep({ cluster, plan }: PlanEffect, step: AwsStep): Objection[]
 
 function checkAwsReference(view: AwsView | undefined, reference: AwsReference, stack: string | undefined): Objection[] {
   const status = view && getStatus(view, reference);
-  if (status === 'absent') return refuseWithRemedy(describeAbsent(reference, stack));
+  if (status === 'absent') return refuse(describeAbsent(reference, stack));
   if (status === 'idle')
     return warn(
       `${formatReference(reference)} is inactive, so its calls fail until Lambda has reactivated it: invoke it once, and approve when it is active`,

@@ -30,9 +30,7 @@ export const source: SafetyRule = {
               field?.after === (identity.key ?? identity.name),
           ) ?? {};
         const problem = source && isInferred(source) && findProblem(effect.cluster, change, identity, source);
-        return problem
-          ? refuse(`${formatIdentity(identity)} ${problem}: enter the value yourself, or fix it manually`)
-          : [];
+        return problem ? refuse(`${formatIdentity(identity)} ${problem}: choose the value yourself`) : [];
       }),
     ),
 };

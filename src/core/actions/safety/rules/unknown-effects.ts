@@ -1,10 +1,11 @@
 // Shows the operations that are not routine, and has the values confirmed that a model, a submitter or a user chose.
 
 import { formatResource } from '../../../../contracts/common/resource.ts';
-import { createsObject } from '../../../../contracts/remediation/step.ts';
+import { createsObject, isUserStep, targetsCluster } from '../../../../contracts/remediation/step.ts';
 import { describeSource, isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
+import { isPatchGranted } from '../../changes/revert.ts';
 import { listAllContainers } from '../../workloads/workload.ts';
 import { findWorkloadChange, type PlanEffect } from '../effect.ts';
 import { isIncrease } from '../effects/amounts.ts';
@@ -15,7 +16,15 @@ import { escapeHidden, revealsSecret } from '../effects/quoting.ts';
 import type { ReservedKind, Surroundings } from '../effects/reserved.ts';
 import { describeSurroundings, findReservedKind, writesNoName } from '../effects/reserved.ts';
 import { isBoundedIncrease } from '../effects/routine.ts';
-import { confirm, confirmUnlessTrusted, type Objection, refuse, type SafetyRule, showEffect } from '../rule.ts';
+import {
+  confirm,
+  confirmDanger,
+  confirmUnlessTrusted,
+  type Objection,
+  refuse,
+  type SafetyRule,
+  showEffect,
+} from '../rule.ts';
 
 /** What can follow from a wrong value of each reserved kind. */
 const consequences: Readonly<Record<ReservedKind, string>> = {
@@ -36,16 +45,24 @@ function checkEdit(plan: PlanEffect, effect: Edit, surroundings: Surroundings): 
       `the edit of ${place} sets ${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}, which an LLM cannot write. Restore an earlier value with change.revert, or give this edit \`ask: true\` so that the approver chooses the value`,
     );
   if (revealsSecret(field))
-    return refuse(`the edit of ${place} would show a value that is masked now: make the change manually`);
+    return refuse(`the edit of ${place} would show a value that is masked now: only a user can make this change`);
   if (isCovered(plan, effect, field, kind)) return [];
   const edit = describeEdit(plan, effect, field);
   if (edit.change === undefined)
     return refuse(
-      `the new value of ${place} looks like a secret or personal data, so an approver could not read it: make the change manually`,
+      `the new value of ${place} looks like a secret or personal data, so an approver could not read it: only a user can make this change`,
     );
-  const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind);
-  return confirm(`in ${edit.place}, ${edit.change} (${describeSource(source)}). ${consequence}`);
+  const change = `in ${edit.place}, ${edit.change} (${describeSource(source)})`;
+  if (isUnchecked(effect))
+    return confirmDanger(
+      `${change}. Mendgate has no check for this kind of object, so the value can lose data or open access`,
+    );
+  return confirm(`${change}. ${describeRelease(plan, effect) ?? describeConsequence(field, kind)}`);
 }
+
+/** Whether an edit writes a new value to a kind whose fields the other rules do not know. */
+const isUnchecked = ({ step, source, resource }: Effect): boolean =>
+  isUserStep(step) && targetsCluster(step) && !isRestored(source) && !isPatchGranted(resource.kind);
 
 /** Whether an edit adds nothing to what the approver confirms anyway. */
 function isCovered(

@@ -43,7 +43,7 @@ export const failingOnSomeNodes = defineCause({
         {
           id: 'pod.delete',
           message: `Delete pod ${first.pod.metadata.name} so that it is recreated`,
-          params: { pod: first.pod.metadata.name },
+          params: { pods: [first.pod.metadata.name] },
         },
         {
           id: 'escalate',

@@ -121,7 +121,7 @@ const startErrorRules: readonly StartErrorRule[] = [
       {
         id: 'pod.delete',
         message: `Delete pod ${pod.metadata.name} so that it is recreated`,
-        params: { pod: pod.metadata.name },
+        params: { pods: [pod.metadata.name] },
       },
       {
         id: 'node.cordon',

@@ -43,7 +43,7 @@ export const blockedByOldPod = defineCause({
         {
           id: 'pod.delete',
           message: `Delete pod ${first.pod.metadata.name} to recreate it from the current template; its volumes are retained`,
-          params: { pod: first.pod.metadata.name },
+          params: { pods: [first.pod.metadata.name] },
         },
       ],
       pods: problems.map(({ pod }) => pod),

@@ -61,7 +61,6 @@ function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Detec
       {
         id: 'workload.roll-back',
         message: 'Roll back to the previous revision',
-        params: { revision: 0 },
       },
     ],
   });
@@ -135,7 +134,6 @@ function analyzeProgress(cluster: ClusterState, view: WorkloadView): Detected<ty
       {
         id: 'workload.roll-back',
         message: 'Roll back to the previous revision',
-        params: { revision: 0 },
       },
     ],
     pods: waiting,
