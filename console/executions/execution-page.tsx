@@ -19,7 +19,12 @@ import { Time } from '../components/time.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
 import { listPendingApprovals } from '../view-models/approvals.ts';
 
-const modeLabels = { checkpoints: 'At checkpoints', plan_approval: 'Once, for the plan', automatic: 'Automatic' };
+const modeLabels = {
+  checkpoints: 'At checkpoints',
+  plan_approval: 'Once, for the plan',
+  automatic: 'Automatic',
+  suggestion: 'None, because a user runs it',
+};
 
 /** Shows one run of a runbook: its pending decision, and each step with its command and live output. */
 export function ExecutionPage(): ReactNode {

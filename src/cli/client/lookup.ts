@@ -11,6 +11,12 @@ export const findIncident = async (client: ApiClient, incident: string): Promise
 export const findApprovalRequest = (client: ApiClient, approvalRequest: string): Promise<ApprovalDetails> =>
   client.call('get-approval', { params: { approvalRequest } });
 
+/** Whether an argument is the code, ID or name of a request, and not only that of its incident. */
+export function isRequestNamed({ code, id }: ApprovalDetails, given: string | undefined): boolean {
+  const ownPart = given?.toLowerCase().split('.').at(-1);
+  return !!ownPart && (ownPart === code || id.startsWith(ownPart));
+}
+
 /** The options of a list command. `search` is sent as `q`, and the others under their own names. */
 export type ListOptions<Id extends PagedRouteId> = RequestQuery<Id> & { limit: string; search?: string };
 

@@ -109,6 +109,8 @@ async function applyAction(run: ApplyRun, action: ApprovedAction): Promise<Outco
 /** Records the user's decision. Returns why the request stays open, if it does. */
 async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Promise<string | undefined> {
   const needsOthers = `The plan needs ${request.requiredApprovals} approvals. Ask another approver to run \`mendgate approve ${request.code}\` while the server is running.`;
+  if (request.userSteps !== undefined)
+    return `A user has to run this. To see how, run \`mendgate approvals show ${request.code}\` while the server is running.`;
   if (request.status === 'info_needed') return `An approver has asked: ${request.question}`;
   if (request.blocker !== undefined) return request.blocker;
   if (request.approvals.length > 0) return needsOthers;

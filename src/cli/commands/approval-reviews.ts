@@ -53,7 +53,7 @@ export const reviewCommands = [
     summary: "Wait for an incident's plans and decide on each at a prompt",
     description:
       "Wait for an incident's plans, and answer yes or no to each. Decisions made elsewhere count too. " +
-      'Exits with 0 if every plan was approved, and with 1 otherwise.',
+      'Exits with 0 if every plan was approved or run by a user, and with 1 otherwise.',
     options: [new Option('--no-prompt', 'Only wait for decisions made elsewhere')],
     examples: ['approvals wait 01KJM6Q8Z3T4', 'approvals wait 01KJM6Q8Z3T4 --no-prompt'],
     async run({ args: { incident: prefix }, ...session }, { prompt }: { prompt: boolean }) {
@@ -120,24 +120,27 @@ function listPlans({ incident, remediations, proposals, approvalRequests }: Inci
     .filter(({ id }) => incident.remediations.includes(id))
     .map(({ proposal: id, status: stage }) => {
       const proposal = proposals.find((item) => item.id === id);
-      const request = approvalRequests.find((item) => item.proposal === id && item.kind === 'plan_approval');
+      const request = approvalRequests.find((item) => item.proposal === id && item.kind !== 'confirmation');
       const status = request?.status ?? (proposal?.policy?.verdict === 'allow' ? 'approved' : 'not approved');
       return { proposal: id, title: proposal?.plan.title ?? id, status, stage };
     });
 }
+
+/** A user who has run a suggested plan has agreed to it. */
+const isAccepted = (status: string): boolean => status === 'approved' || status === 'done';
 
 function isDecided(details: IncidentDetails): boolean {
   if (isSettled(details.incident.status)) return true;
   const plans = listPlans(details);
   return (
     plans.length > 0 &&
-    plans.every(({ status, stage }) => stage === 'ended' || status === 'approved' || status === 'rejected')
+    plans.every(({ status, stage }) => stage === 'ended' || isAccepted(status) || status === 'rejected')
   );
 }
 
 function reportOutcome({ format }: Session, details: IncidentDetails): void {
   const items = listPlans(details);
-  if (items.length === 0 || items.some(({ status }) => status !== 'approved')) process.exitCode = 1;
+  if (items.length === 0 || items.some(({ status }) => !isAccepted(status))) process.exitCode = 1;
   if (format === 'json') printJson({ items, cursor: null });
   else if (items.length === 0) printLine(sanitizeLine(`No plan: ${details.incident.reason}`));
   else for (const { title, status } of items) printLine(sanitizeLine(`${title}: ${status}`));
@@ -148,6 +151,8 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
   const client = session.client;
   printStderr(formatPlan(request));
   printStderr(formatChoices(request, session.commandPrefix));
+  // The user needs another terminal to run the steps, and Mendgate usually sees the change by itself.
+  if (request.userSteps !== undefined) return printStderr('Waiting for a user to run it.');
   printStderr(
     `You can also decide at ${client.address}/incidents/${incident}, or with \`${session.commandPrefix} approve ${code}\`.`,
   );

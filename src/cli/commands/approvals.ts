@@ -8,23 +8,25 @@ import {
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatCount, sanitizeLine } from '../../contracts/common/text.ts';
+import { getUserTask, userStepHeadings } from '../../contracts/decision/request.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
+import { summarizeSafety } from '../../contracts/remediation/safety.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/lookup.ts';
+import { fetchMatches, findApprovalRequest, isRequestNamed, type ListOptions } from '../client/lookup.ts';
 import { askToConfirm, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
-import { explainConfirmation, formatRequest, toConfirmQuestion } from '../output/plan.ts';
-import { colorize, printLine, printStderr, printTable, riskStyle } from '../output/terminal.ts';
+import { explainConfirmation, formatRating, formatRequest, toConfirmQuestion } from '../output/plan.ts';
+import { colorize, printLine, printStderr, printTable } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { parseRunTime } from '../run-time.ts';
 import type { Session } from '../session.ts';
 import { reviewCommands } from './approval-reviews.ts';
+import { userStepCommands } from './user-steps.ts';
 
 type Verdict = DecisionRequest['verdict'];
 
@@ -42,7 +44,7 @@ interface DecisionOptions {
 const decisionOptions = [
   new Option(
     '--all',
-    'Select all pending plans, except those that need a value, a confirmation or an answer, have comments, or have started',
+    'Select all pending plans, except those that need a value, a confirmation or an answer, have comments, have started, or are run by a user',
   ),
   new Option('--reason <text>', 'Reason or question to record in the audit log'),
 ];
@@ -67,10 +69,10 @@ export const approvalsCommand = defineCommand({
         if (page.items.length === 0) return printLine('No pending approval requests.');
         const now = Date.now();
         printTable(
-          ['CODE', 'RISK', 'SEVERITY', 'WHERE', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
+          ['CODE', 'RATING', 'SEVERITY', 'WHERE', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
           page.items.map((request) => [
             request.code,
-            colorize(riskStyle[getPlanRisk(request.plan)] ?? 'reset', getPlanRisk(request.plan)),
+            formatRating(summarizeSafety(request.plan).level),
             request.severity ?? '-',
             [describeDecision(request).location, request.plan.target.namespace].filter(Boolean).join('/') || '-',
             formatAge(request.openedAt, now),
@@ -94,6 +96,7 @@ export const approvalsCommand = defineCommand({
       print: (request, { commandPrefix }, { verbose }: { verbose?: boolean }) =>
         printLine(formatRequest(request, commandPrefix, verbose)),
     }),
+    ...userStepCommands,
     ...reviewCommands,
     defineCommand({
       usage: 'ask [ids...]',
@@ -191,7 +194,10 @@ function parsePair(pair: string): [name: string, value: string] {
   return [pair.slice(0, separator), pair.slice(separator + 1)];
 }
 
-function summarizeRequest({ kind, plan }: ApprovalDetails): string {
+function summarizeRequest(request: ApprovalDetails): string {
+  const { kind, plan } = request;
+  const task = getUserTask(request);
+  if (task !== undefined) return `[${userStepHeadings[task].toLowerCase()}] ${plan.title}`;
   if (kind === 'confirmation') return `[started, needs a decision] ${plan.title}`;
   if (plan.inputs !== undefined) return `[needs a value] ${plan.title}`;
   const title = plan.steps.some(isIrreversible) ? `[irreversible] ${plan.title}` : plan.title;
@@ -217,6 +223,7 @@ async function decide(
     for (const [index, request] of requests.entries()) assertConfirmationIsNamed(request, ids[index]);
   if (session.yes && verdict === 'approved')
     for (const request of requests) assertCommentsAreRead(request, seenComments, commandPrefix);
+  if (verdict === 'approved' && !skipStep) for (const request of requests) assertApprovable(request, commandPrefix);
   for (const request of requests) {
     if (format === 'table') printLine(formatRequest(request, commandPrefix));
     const { confirmation } = request;
@@ -286,14 +293,24 @@ async function selectRequests(
   );
 }
 
+/** @throws MendgateError `Conflict` if a user runs the steps, before anybody is asked to confirm an approval. */
+function assertApprovable({ userSteps, code }: ApprovalDetails, commandPrefix: string): void {
+  if (userSteps === undefined) return;
+  throw new MendgateError(
+    'Conflict',
+    `a user runs the steps of request ${code}, so there is nothing to approve`,
+    `To see what to run: ${commandPrefix} approvals show ${code}`,
+  );
+}
+
 /**
  * A plan's checkpoints share its incident and proposal, so a repeated command would answer the next one unseen.
  *
  * @throws MendgateError `InvalidInput` unless `given` is the confirmation's own code, ID or name.
  */
-function assertConfirmationIsNamed({ kind, code, id, plan }: ApprovalDetails, given: string | undefined): void {
-  const ownPart = given?.toLowerCase().split('.').at(-1);
-  if (kind !== 'confirmation' || (ownPart && (ownPart === code || id.startsWith(ownPart)))) return;
+function assertConfirmationIsNamed(request: ApprovalDetails, given: string | undefined): void {
+  const { kind, code, plan } = request;
+  if (kind !== 'confirmation' || isRequestNamed(request, given)) return;
   throw new MendgateError(
     'InvalidInput',
     `"${sanitizeLine(plan.title)}" has already started and is waiting for another decision`,

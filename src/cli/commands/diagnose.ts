@@ -1,6 +1,7 @@
 import { Option } from 'commander';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { describeSteps } from '../../contracts/decision/steps.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 import { type EvidenceOptions, readEvidenceOptions } from '../../runtime/local/cluster-file.ts';
 import {
@@ -123,8 +124,8 @@ export const planCommand = defineCommand({
     printLine(formatDiagnosis(result, 'plan', getFormatOptions(verbose, result.at))),
   toJson: ({ diagnosis, plans, options, unplanned }) => ({
     diagnosis,
-    plans: plans.map(({ plan, policy }) => ({ plan, policy })),
-    ...(options && { options: options.map(({ plan }) => ({ plan })) }),
+    plans: plans.map((item) => ({ plan: item.plan, steps: describeSteps(item), policy: item.policy })),
+    ...(options && { options: options.map((item) => ({ plan: item.plan, steps: describeSteps(item) })) }),
     unplanned: unplanned.map(({ object, reason }) => ({ object, reason })),
   }),
 });

@@ -59,7 +59,7 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
     command(
       'approvals',
-      'Review pending plans, or submit your own',
+      'Review pending and suggested plans, or submit your own',
       async () => (await import('./approvals.ts')).approvalsCommand,
       command(
         'submit',
@@ -82,7 +82,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
   ],
   'Inspect without a server (read-only)': [
     command('diagnose', 'Diagnose a cluster or snapshot', async () => (await import('./diagnose.ts')).diagnoseCommand),
-    command('plan', 'Preview fixes and policy decisions', async () => (await import('./diagnose.ts')).planCommand),
+    command(
+      'plan',
+      'Show fixes with their diffs and commands',
+      async () => (await import('./diagnose.ts')).planCommand,
+    ),
     command(
       'snapshot',
       'Save a redacted cluster snapshot',

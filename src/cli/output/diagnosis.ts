@@ -3,6 +3,7 @@ import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { targetsCluster } from '../../contracts/remediation/step.ts';
 import type { OfflineDiagnosis, OfflineResult } from '../../runtime/local/offline-diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatTarget } from './finding.ts';
@@ -62,6 +63,8 @@ function listHints(result: OfflineResult, command: 'diagnose' | 'plan', { verbos
   return [
     hasFixes && 'To review the plans, run `mendgate plan` with the same options.',
     plans.length > 0 && 'Nothing was changed. A dry run and an approval need a running server.',
+    plans.some(({ cluster, plan }) => cluster === undefined && plan.steps.some(targetsCluster)) &&
+      'A snapshot names no cluster, so check your current kubeconfig context before you run a command.',
     hasOptions && 'To see the fixes that Mendgate does not recommend, add --with-options.',
     !verbose && diagnosis.findings.length > 0 && 'To see all details, add --verbose.',
   ].flatMap((hint) => hint || []);

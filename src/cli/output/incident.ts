@@ -5,6 +5,7 @@ import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
+import { isAsking } from '../../contracts/decision/steps.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
@@ -44,7 +45,7 @@ import {
 import { listSummaryBlocks, optionalSections, toTitleBlock } from './summary.ts';
 import { colorize, colorizeStatus } from './terminal.ts';
 
-const startedPlanSections = ['Title', 'Host', 'Diff', 'Preview', 'Team'];
+const startedPlanSections = ['Title', 'Host', 'Diff', 'Preview', 'Run', 'Team'];
 const maxPageLines = 30;
 
 /** Formats what is broken and where, why, what was done and what to do next. */
@@ -120,9 +121,10 @@ function layOutCurrentPlan(details: IncidentDetails, options: FormatOptions): { 
     current.find(({ outcome }) => ['recovered', 'unverified', 'kept', 'refused'].includes(outcome));
   const found = remediation && findPlan(details, remediation.proposal);
   if (found === undefined) return { plans: [], blocks: [] };
-  const { context, operations } = found;
+  const { context, request, operations } = found;
   const hasEnded = remediation?.status === 'ended';
-  const sections = !hasEnded && operations.length === 0 ? listPendingSections(context.plan) : startedPlanSections;
+  const isPending = request?.userSteps ? isAsking(request) : !hasEnded && operations.length === 0;
+  const sections = isPending ? listPendingSections(context.plan) : startedPlanSections;
   // With several plans, the overview does not give the reason for this one.
   const names = current.length > 1 ? [...sections, 'Cause'] : sections;
   const blocks = [
@@ -136,11 +138,9 @@ function findPlan({ incident, proposals, approvalRequests, operations, decisions
   const proposal = proposals.find((item) => item.id === id);
   if (proposal === undefined) return undefined;
   const request = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
-  return {
-    context: request ? toApprovalDetails(request, proposal, incident, { operations, decisions }) : proposal,
-    choices: request && { ...proposal, alternatives: proposal.alternatives ?? [], code: request.code },
-    operations: operations.filter((item) => item.proposal === id),
-  };
+  const details = request && toApprovalDetails(request, proposal, incident, { operations, decisions });
+  const own = operations.filter((item) => item.proposal === id);
+  return { context: details ?? { ...proposal, operations: own }, request: details, operations: own };
 }
 
 function listPageBlocks(
@@ -227,6 +227,6 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
       ...listOperationBlocks(plan.operations, options),
       ...listMeasurementBlocks(details.verifications?.[proposal], options),
     ]),
-    plan.choices ? formatChoices(plan.choices, commandPrefix) : '',
+    plan.request ? formatChoices(plan.request, commandPrefix) : '',
   ];
 }

@@ -1,6 +1,7 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { formatCount, sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { type Answer, listAnswers } from '../../contracts/decision/answers.ts';
 import {
   type Change,
   type Entry,
@@ -8,10 +9,11 @@ import {
   type PlanContext,
   type Section,
 } from '../../contracts/decision/section.ts';
+import { isAsking } from '../../contracts/decision/steps.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
 import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
+import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
-import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
   compareOperations,
@@ -19,6 +21,7 @@ import {
   type OperationRecord,
   skipChoice,
 } from '../../contracts/remediation/remediation.ts';
+import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
 import { type SafetyWarning, safetyLevelLabels } from '../../contracts/remediation/safety.ts';
 import { formatEvidence } from './finding.ts';
 import {
@@ -35,12 +38,11 @@ import { shortenDiff } from './short-diff.ts';
 import { listStepBlocks } from './steps.ts';
 import { colorize, colorizeDiff } from './terminal.ts';
 
-/** Formats what an approver can do besides approving the plan: answer a question, supply values or pick an alternative. */
-export function formatChoices(
-  request: Pick<ApprovalDetails, 'alternatives' | 'approvalsToSkip' | 'code' | 'confirmation' | 'plan' | 'inputError'>,
-  commandPrefix: string,
-): string {
+/** Formats what a user can do about a request besides approving its plan, each with its command. */
+export function formatChoices(request: ApprovalDetails, commandPrefix: string): string {
   const { confirmation, plan, inputError, code } = request;
+  if (!isAsking(request)) return '';
+  if (request.userSteps !== undefined) return formatUserChoices(request, commandPrefix);
   const keep = getKeepChoice(confirmation);
   if (confirmation !== undefined)
     return [
@@ -58,6 +60,24 @@ export function formatChoices(
     ...(plan.toConfirm ? [`   ${explainConfirmation(commandPrefix, code)}`] : []),
     ...describeEditCommand(request, commandPrefix).map((line) => `   ${sanitizeLine(line)}`),
     formatAlternatives(request, commandPrefix),
+  ].join('\n');
+}
+
+function formatUserChoices(request: ApprovalDetails, commandPrefix: string): string {
+  const { code, incident, unacknowledged } = request;
+  const commands: Record<Answer['id'], string> = {
+    ran: `approvals ran ${code}`,
+    fixed: `incidents fixed ${shortenIncidentId(incident)} NOTE`,
+    approved: `approve ${code}`,
+    skipped: `approve ${code} --skip-step`,
+    rejected: `reject ${code}`,
+    kept: `reject ${code} --keep-changes`,
+  };
+  const take = unacknowledged.length > 0 ? 'Acknowledge and see the command' : 'Tell others that you will run it';
+  return [
+    `   ${take}: ${commandPrefix} approvals take ${code}`,
+    ...listAnswers(request).map(({ id, label }) => `   ${label}: ${commandPrefix} ${commands[id]}`),
+    request.kind === 'suggestion' ? formatAlternatives(request, commandPrefix) : '',
   ].join('\n');
 }
 
@@ -89,14 +109,17 @@ function formatAlternatives(
   commandPrefix: string,
 ): string {
   const options = getFormatOptions();
-  const lines = alternatives.map(({ action, title, confidence, opinion, needsConfirmation }) => {
+  const lines = alternatives.map(({ title, opinion }) => {
     const objection = opinion?.verdict === 'opposed' ? `. The LLM objects: ${opinion.reason}` : '';
-    const risk = getShownRisk(action.risk, needsConfirmation);
-    return sanitizeLine(`${title} (${risk} risk, ${Math.round(confidence * 100)}% confidence)${objection}`);
+    return sanitizeLine(title + objection);
   });
   const commands = alternatives.map(({ id }) => `             ${commandPrefix} approvals alternative ${code} ${id}`);
   return lines.length === 0 ? '' : [...formatSection('Options', lines, options), ...commands].join('\n');
 }
+
+/** Formats the rating of a plan. Only a danger has a color. */
+export const formatRating = (level: SafetyLevel): string =>
+  colorize(level === 'danger' ? 'red' : 'reset', safetyLevelLabels[level]);
 
 /** Formats a plan in full: its description, evidence, policy decision, dry-run result, and diff or commands. */
 export const formatPlan = (context: PlanContext, options = getFormatOptions()): string =>
@@ -131,7 +154,7 @@ export function listShortPlanBlocks(
 
 /** Names what a summary does not say about a plan that has not started. `Fix` would put a diff into words. */
 export const listPendingSections = ({ diff }: Plan): string[] => [
-  ...['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Rating', 'Steps', 'Diff', 'Preview'],
+  ...['Title', 'Warning', 'Note', 'Team', 'Host', 'Origin', 'Rating', 'Steps', 'Run', 'Diff', 'Preview'],
   ...(diff === '' ? ['Fix'] : []),
 ];
 
@@ -154,7 +177,6 @@ export function formatRequest(request: ApprovalDetails, commandPrefix: string, v
 export function listPlanBlocks(context: PlanContext, options: FormatOptions): Block[] {
   const { plan, dryRun, citations = [] } = context;
   const { level, sections, details } = describeDecision(context);
-  const rating = colorize(level === 'danger' ? 'red' : 'reset', safetyLevelLabels[level]);
   // The message of a check that passed repeats the steps.
   const checks = dryRun ? [dryRun.forward, dryRun.rollback].filter(({ ok }) => !ok || options.verbose) : [];
   const facts = options.verbose ? [`Action: ${plan.action.id}`, ...details.flatMap(formatEntry)] : [];
@@ -164,7 +186,7 @@ export function listPlanBlocks(context: PlanContext, options: FormatOptions): Bl
       ...toBlocks('Basis', [plan.basis], options),
       ...toBlocks('Sources', citations.map(formatCitation), options),
     ],
-    change: [{ name: 'Rating', lines: [`   ${colorize('cyan', 'Rating   ')}${rating}`] }],
+    change: [{ name: 'Rating', lines: [`   ${colorize('cyan', 'Rating   ')}${formatRating(level)}`] }],
   };
   return [
     { name: 'Title', lines: [`   ${colorize('bold', sanitizeLine(plan.title))}`] },

@@ -50,8 +50,7 @@ export function formatProblem(problem: Problem, result: OfflineResult, height: n
 }
 
 function layOutPlan(context: PlanContext, next: string, options: FormatOptions): Block[] {
-  if (!options.verbose)
-    return listShortPlanBlocks(context, next, [...listPendingSections(context.plan), 'Policy'], options);
+  if (!options.verbose) return listShortPlanBlocks(context, next, listPendingSections(context.plan), options);
   // The summary has the title and the cause, but not an LLM's reason for a plan.
   const repeated = ['Title', 'Evidence', ...(context.plan.opinion ? [] : ['Cause'])];
   return [emptyLine, ...listPlanBlocks(context, options).filter(({ name }) => !repeated.includes(name))];

@@ -23,7 +23,6 @@ export const optionalSections = [
   'Note',
   'Seen',
   'Fix',
-  'Policy',
   'Affected',
   'Changes',
   'Ruled out',

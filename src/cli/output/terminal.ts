@@ -66,14 +66,6 @@ export function printTable(head: readonly string[], rows: readonly (readonly str
   );
 }
 
-export const riskStyle: Record<string, Style> = {
-  low: 'green',
-  elevated: 'yellow',
-  medium: 'yellow',
-  high: 'red',
-  critical: ['bold', 'red'],
-};
-
 const toneStyles = {
   'in-progress': 'cyan',
   pending: 'yellow',

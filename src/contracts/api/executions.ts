@@ -63,8 +63,8 @@ export const Execution = z.strictObject({
   remediation: Remediation,
   title: z.string(),
   params: z.record(z.string(), Json),
-  /** What humans approve: single steps, only the plan, or nothing. */
-  mode: z.enum(['checkpoints', 'plan_approval', 'automatic']),
+  /** What humans approve: single steps, only the plan, or nothing. A user runs a `suggestion` without an approval. */
+  mode: z.enum(['checkpoints', 'plan_approval', 'automatic', 'suggestion']),
   steps: z.array(ExecutionStep),
 });
 export type Execution = z.infer<typeof Execution>;

@@ -1,12 +1,14 @@
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { formatCount } from '../common/text.ts';
+import { simulatedClusterId } from '../deployment/simulation.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { getHost, hasVerification } from '../remediation/description.ts';
 import { describeInput, listAllSteps, type Plan } from '../remediation/plan.ts';
 import { targetsCluster } from '../remediation/step.ts';
 import { describeSources } from '../remediation/value-source.ts';
+import { userStepHeadings } from './request.ts';
 import { type Change, type Entry, type PlanContext, type Readers, type Section, toEntries } from './section.ts';
-import { describeSteps, isAsking, isStale, type StepView, withholdCommands } from './steps.ts';
+import { describeSteps, hasOwnCommand, isAsking, isStale, type StepView, withholdCommands } from './steps.ts';
 
 /** Describes where a plan runs, what it changes there, and who does so. */
 export function describeChange(context: PlanContext, readers: Readers): Omit<Section, 'id' | 'heading'> {
@@ -27,6 +29,7 @@ export function describeChange(context: PlanContext, readers: Readers): Omit<Sec
       ...toEntries('Values', !plan.inputs && describeSources(plan.sources)),
       ...toEntries('Impact', describeImpact(plan)),
       ...describeUserSteps(context, steps, readers),
+      ...(isUser ? describeSimulation(context) : []),
     ],
     changes: [
       ...(output ? [{ label: `Output of step ${output.step}`, text: output.text, isOutput: true }] : []),
@@ -53,15 +56,31 @@ function describeUserSteps(context: PlanContext, steps: readonly StepView[], rea
   const link = isInMendgate && 'Open it in Mendgate to get the command.';
   const notice = (label: string, ...sentences: (string | false)[]) =>
     toEntries(label, sentences.filter(Boolean).join(' '), { level: 'info' });
-  if (userSteps?.direction === 'rollback') return notice('Undo, not applied', 'Run the undo yourself.', link);
+  if (userSteps?.direction === 'rollback')
+    return notice(
+      'Undo, not applied',
+      'Run the undo yourself.',
+      context.plan.diff !== '' && 'It reverses the diff.',
+      link,
+    );
   const reasons = [...new Set(own.flatMap(({ reason }) => reason ?? []))];
   const reason = reasons.length > 0 && `Mendgate does not run it, because ${reasons.join(', and because ')}.`;
   const check = hasVerification(context.plan) && 'Mendgate will check the result.';
-  if (kind === 'suggestion') return notice('Suggested fix, not applied', 'Run this yourself.', check, reason, link);
+  if (kind === 'suggestion') return notice(userStepHeadings.suggestion, 'Run this yourself.', check, reason, link);
   const numbers = (userSteps ? own.filter(({ asked }) => asked) : own).map(({ number }) => number);
   const names = `${numbers.length === 1 ? 'step' : 'steps'} ${numbers.join(', ')}`;
-  if (userSteps) return notice('Your turn', `Run ${names} yourself. The plan then continues.`, reason, link);
+  if (userSteps) return notice(userStepHeadings.step, `Run ${names} yourself. The plan then continues.`, reason, link);
   return notice('Partly run by a user', `The plan will pause for a user to run ${names}.`, reason);
+}
+
+/** No `kubectl` reaches a simulated cluster, so only Mendgate can change it. */
+function describeSimulation(context: PlanContext): Entry[] {
+  const { cluster, kind, plan } = context;
+  if (cluster !== simulatedClusterId || kind !== 'suggestion' || !isAsking(context) || plan.steps.some(hasOwnCommand))
+    return [];
+  const text =
+    'This cluster is simulated, so the command only shows what you would run. To see the fix work, change the autonomy mode to "supervised", and investigate the incident again.';
+  return toEntries('Demo', text, { level: 'warning' });
 }
 
 /** Lists the cluster, the AWS account and the hosts of a plan. */

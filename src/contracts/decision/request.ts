@@ -1,8 +1,44 @@
-import { toSentence } from '../common/text.ts';
+import { capitalize, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
+import { planLabels } from '../incidents/lifecycle.ts';
+import type { ApprovalRequest, Confirmation } from '../remediation/remediation.ts';
 import { describeTiming } from '../remediation/timing.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
-import { isStale } from './steps.ts';
+import { isAsking, isStale } from './steps.ts';
+
+/** The headings of the requests for steps that a user runs. Every screen and message starts with one. */
+export const userStepHeadings = {
+  suggestion: 'Suggested fix, not applied',
+  step: 'A step is left to you',
+  undo: 'Undo needed',
+} as const;
+
+/** Returns what a request asks a user to run, or undefined if it asks for a decision. */
+export function getUserTask({ kind, userSteps }: Pick<PlanContext, 'kind' | 'userSteps'>) {
+  if (userSteps === undefined) return undefined;
+  if (userSteps.direction === 'rollback') return 'undo';
+  return kind === 'suggestion' ? 'suggestion' : 'step';
+}
+
+/** Names the state of a request, as the heading of a message about it. */
+export function formatRequestHeading(request: Pick<ApprovalRequest, 'kind' | 'userSteps' | 'status'>): string {
+  const task = getUserTask(request);
+  if (task !== undefined && isAsking(request)) return userStepHeadings[task];
+  if (task === 'undo' && request.status === 'done') return 'Undone by a user';
+  if (task !== undefined && request.status === 'expired') return 'Not run in time';
+  // No other plan may have taken the place of a stale suggestion.
+  return capitalize(planLabels[task !== undefined && isStale(request) ? 'withdrawn' : request.status].name);
+}
+
+/** Says why a user is asked to undo a fix. It comes before everything else, because the fix may be doing harm. */
+export function describeUndoReason(context: PlanContext, readers: Readers): Entry[] {
+  if (getUserTask(context) !== 'undo' || !context.confirmation) return [];
+  const reason = selectQuestion(context.confirmation, readers);
+  return isAsking(context) ? toEntries(userStepHeadings.undo, reason, { level: 'error' }) : toEntries('Undo', reason);
+}
+
+const selectQuestion = ({ message, chatMessage }: Confirmation, readers: Readers): string =>
+  (readers === 'channel' && chatMessage) || message;
 
 /** Says what an open request asks and still needs, or how a request for a user's steps has ended. */
 export function describeRequest(context: PlanContext, readers: Readers, getName = (id: string) => id): Entry[] {
@@ -21,12 +57,18 @@ export function describeRequest(context: PlanContext, readers: Readers, getName 
 }
 
 /** Returns the question of a plan that has started. */
-function describeQuestion({ kind, confirmation }: PlanContext, readers: Readers, isOpen: boolean): Entry[] {
+function describeQuestion(context: PlanContext, readers: Readers, isOpen: boolean): Entry[] {
+  const { kind, confirmation } = context;
   if (kind !== 'confirmation' || !confirmation) return [];
-  const question = (readers === 'channel' && confirmation.chatMessage) || confirmation.message;
+  const task = getUserTask(context);
+  // The instructions of a runbook can have a command. The reason for an undo is at the top of the view.
+  const isShown = task === undefined || (task === 'step' && readers === 'users');
+  const question = isShown && selectQuestion(confirmation, readers);
   if (!isOpen) return toEntries('Question', question);
   return [
-    ...toEntries('This plan has started and needs a decision', question, { level: 'warning' }),
+    ...toEntries(task ? 'This plan has started' : 'This plan has started and needs a decision', question, {
+      level: 'warning',
+    }),
     ...toEntries('Without an answer', confirmation.expired.label, { level: 'info' }),
   ];
 }

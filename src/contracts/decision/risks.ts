@@ -3,7 +3,9 @@ import { hasVerification } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
 import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../remediation/step.ts';
+import type { Readers } from './section.ts';
 import { type Entry, type PlanContext, toEntries } from './section.ts';
+import { hasOwnCommand } from './steps.ts';
 
 /** Labels what the safety check cannot judge. */
 export const reviewLabel = 'To review';
@@ -12,10 +14,10 @@ const warning = { level: 'warning' } as const;
 const info = { level: 'info' } as const;
 
 /** Lists what can go wrong with a plan: the result of the safety check, and other notices. */
-export function listRisks(context: PlanContext): Entry[] {
+export function listRisks(context: PlanContext, readers: Readers): Entry[] {
   const { plan, kind, confirmation } = context;
   const entries = [
-    ...describeSafety(context),
+    ...describeSafety(context, readers),
     ...listObjections(context),
     ...listRollbackLimits(context),
     ...listFixLimits(plan),
@@ -25,19 +27,23 @@ export function listRisks(context: PlanContext): Entry[] {
   return entries.map((entry) => (isAccepted && entry.level === 'warning' ? { ...entry, ...info } : entry));
 }
 
-function describeSafety({ plan, kind }: PlanContext): Entry[] {
-  const { dangers, notChecked, notes } = summarizeSafety(plan);
+function describeSafety({ plan, kind }: PlanContext, readers: Readers): Entry[] {
+  const { dangers, toReview, notes } = summarizeSafety(plan);
   const needsConfirmation = (text: string) => plan.toConfirm?.includes(text) === true;
   // Only an approval of the plan asks for the confirmations.
   const isConfirmed = kind === 'plan_approval' || (kind === undefined && !isSuggested(plan));
   const mark = (text: string) => (isConfirmed && needsConfirmation(text) ? `${text} (Confirm separately.)` : text);
+  // What must be confirmed about a command is its exact text, which a message never has.
+  const hidesConfirmations = readers !== 'users' && plan.steps.some(hasOwnCommand);
+  const shown = hidesConfirmations ? toReview.filter((text) => !needsConfirmation(text)) : toReview;
+  const hidden = shown.length < toReview.length && 'Mendgate cannot tell what its commands do. Read them in Mendgate.';
   const incomplete = plan.inputs && 'The plan is checked once it has its values.';
   return [
     ...toEntries(safetyLevelLabels.danger, dangers.map(mark), { level: 'error' }),
     ...toEntries(
       reviewLabel,
-      [...notChecked.map(mark), incomplete],
-      notChecked.some(needsConfirmation) ? warning : info,
+      [...shown.map(mark), hidden, incomplete],
+      toReview.some(needsConfirmation) ? warning : info,
     ),
     ...toEntries('Limits of the check', notes, info),
   ];

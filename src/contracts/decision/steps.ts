@@ -76,6 +76,9 @@ export function describeSteps(context: StepContext): StepView[] {
   return userSteps?.direction === 'rollback' ? userSteps.positions.flatMap((position) => steps[position] ?? []) : steps;
 }
 
+/** Whether somebody wrote a step as a command, so that no diff shows what it does. */
+export const hasOwnCommand = ({ type }: PlanStep): boolean => type === 'command' || type === 'runbook.step';
+
 const authors: Partial<Record<ValueSource, StepView['author']>> = {
   llm: 'model',
   runbook: 'runbook',
@@ -107,7 +110,7 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
     isRepeatable: step.idempotent,
     asked,
     hasRun,
-    isReference: !isByUser && step.type !== 'command' && step.type !== 'runbook.step',
+    isReference: !isByUser && !hasOwnCommand(step),
     command: showsCommand ? command : undefined,
     patch: showsCommand ? patch : undefined,
     hasUndo: undo !== undefined || (step.type !== 'command' && hasRollback(step)),
@@ -149,6 +152,12 @@ export function describeEffect({ effect, hasUndo }: StepView): string {
   return hasUndo ? 'can be undone' : 'CANNOT BE UNDONE';
 }
 
+/** The authors whose steps no owner has reviewed. */
+const authorNotes: Partial<Record<StepView['author'], string>> = {
+  model: 'from the model',
+  submitter: 'from its submitter',
+};
+
 /**
  * Formats a step as one line, without its commands.
  *
@@ -160,6 +169,7 @@ export function formatStep(step: StepView, all: readonly StepView[]): string {
   const runner = step.runBy === 'user' ? `you run it${step.asked ? ' now' : ''}` : 'Mendgate runs it';
   const notes = [
     step.hasRun ? 'done' : isMixed && runner,
+    !step.isReference && authorNotes[step.author],
     describeEffect(step),
     !step.isRepeatable && step.effect !== 'read_only' && (step.runBy === 'user' ? 'run it only once' : 'never retried'),
   ];

@@ -8,7 +8,7 @@ import { type Answer, listAnswers } from './answers.ts';
 import { describeChange, listLocations } from './change.ts';
 import { listDetails } from './details.ts';
 import { listRemarks } from './remarks.ts';
-import { describeRequest } from './request.ts';
+import { describeRequest, describeUndoReason, getUserTask } from './request.ts';
 import { listRisks } from './risks.ts';
 import { type Entry, type PlanContext, type Readers, type Section, toEntries } from './section.ts';
 
@@ -39,7 +39,7 @@ export function describeDecision(
   const sections: Section[] = [
     { id: 'reason', heading: 'Why this plan', entries: listReasons(context, readers) },
     { id: 'change', heading: 'What it changes', ...describeChange(context, readers) },
-    { id: 'safety', heading: 'What can go wrong', entries: listRisks(context) },
+    { id: 'safety', heading: 'What can go wrong', entries: listRisks(context, readers) },
     { id: 'reversal', heading: 'What it undoes', entries: describeReversal(context) },
     { id: 'team', heading: 'What teammates said', entries: listRemarks(context, readers, getName) },
     {
@@ -63,8 +63,9 @@ export function describeDecision(
 function listReasons(context: PlanContext, readers: Readers): Entry[] {
   const { plan, severity, earlierAttempts } = context;
   // A channel gets no solution, because a solution can quote evidence. The solution of an undo is listed with the risks.
-  const showsSolution = readers !== 'channel' && plan.verification.type !== 'none';
+  const showsSolution = readers !== 'channel' && plan.verification.type !== 'none' && getUserTask(context) !== 'undo';
   return [
+    ...describeUndoReason(context, readers),
     ...toEntries('Cause', describeCause(plan)),
     ...toEntries('Fix', showsSolution && plan.solution, { isBackground: true }),
     ...toEntries('Severity', severity),

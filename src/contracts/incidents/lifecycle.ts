@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import type { Episode } from '../learning/episode.ts';
 import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
+import { isSuggested } from '../remediation/step.ts';
 
 /** The stored status of an incident. `getStatusName` returns the one that users see. */
 export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
@@ -60,7 +61,7 @@ export const incidentLabels = {
   waiting: label(
     'waiting',
     'pending',
-    'A decision is needed, an approved fix has not started, or another incident must end first',
+    'A user has to decide or to run a fix, an approved fix has not started, or another incident must end first',
   ),
   running: label('running', 'in-progress', 'A fix is being applied or verified'),
   recovered: label('recovered', 'success', 'The symptoms ended after a fix, and stayed away'),
@@ -118,8 +119,16 @@ export const planLabels = {
   withdrawn: label('withdrawn', 'stopped', 'The plan is no longer needed'),
 } satisfies Record<PlanStatus, StatusLabel>;
 
-/** Returns the label of a remediation's outcome or, until it has one, of its progress. */
-export function getPlanLabel({ status, outcome, recovery }: Pick<Remediation, 'status' | 'outcome' | 'recovery'>) {
+/**
+ * Returns the label of a remediation's outcome or, until it has one, of its progress.
+ *
+ * @param plan - Its current plan, without which a suggestion is only called waiting.
+ */
+export function getPlanLabel(
+  { status, outcome, recovery }: Pick<Remediation, 'status' | 'outcome' | 'recovery'>,
+  plan?: Parameters<typeof isSuggested>[0],
+) {
+  if (outcome === 'pending' && status === 'waiting' && plan && isSuggested(plan)) return planLabels.suggested;
   if (outcome === 'pending' && status !== 'ended') return planLabels[status];
   if (outcome === 'kept' && recovery !== undefined) return planLabels.symptoms_ended;
   return planLabels[outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome];

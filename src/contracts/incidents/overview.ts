@@ -34,6 +34,8 @@ export const IncidentOverview = z.strictObject({
   ]),
   /** A detail of the status, such as "Needs approval" or "Applied, not verified". Show it with `formatStatus`. */
   label: z.string(),
+  /** Set while the incident waits for a user to run steps. `label` then says which. */
+  awaitsUserSteps: z.literal(true).optional(),
   title: z.string(),
   what: z.string(),
   /** The resource and its cluster or account. Absent if the alerts name neither. */
@@ -110,9 +112,13 @@ export function formatStatus(incident: Incident, { label }: Pick<IncidentOvervie
   return detail === status ? status : `${status}: ${detail}`;
 }
 
-/** Returns the heading of a notification about an event, which is that of the templates unless a recovery was not a fix. */
-export const getEventHeading = (headings: Record<string, string>, event: string, { state, label }: IncidentOverview) =>
-  event === 'recovered' && state === 'recovered' && label !== 'Recovered' ? label : headings[event];
+/** Returns the heading of a notification about an event. It is that of the templates, unless that would mislead. */
+export function getEventHeading(headings: Record<string, string>, event: string, overview: IncidentOverview) {
+  const { state, label, awaitsUserSteps } = overview;
+  if (awaitsUserSteps && event === 'reminder') return `${label} (reminder)`;
+  if (awaitsUserSteps && event === 'approval_escalated') return `${label} (overdue)`;
+  return event === 'recovered' && state === 'recovered' && label !== 'Recovered' ? label : headings[event];
+}
 
 type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'confidence'>;
 
@@ -157,6 +163,10 @@ export function listOverviewSections(
     Draft: draft === undefined ? [] : [`Runbook ${draft} is about this cause.`],
   }).flatMap(([label, lines]) => (lines.length > 0 ? { label, lines } : []));
 }
+
+/** Lays out an overview for an email or a chat message. A message can be forged, so it never has a command. */
+export const listMessageSections = (overview: IncidentOverview) =>
+  listOverviewSections({ ...overview, next: { ...overview.next, commands: [] } });
 
 /** Slack allows 75 characters on a button. */
 const maxHostLength = 60;

@@ -86,7 +86,7 @@ export interface SafetySummary {
   /** The known harms, each with what can be lost. */
   dangers: string[];
   /** What the approver must judge, because Mendgate cannot. A changed value is quoted before and after. */
-  notChecked: string[];
+  toReview: string[];
   /** The limits of the check that even a routine plan has, such as a migration by an unknown tool. */
   notes: string[];
 }
@@ -101,10 +101,10 @@ interface CheckedParts {
 /** Sorts what the safety check found in a plan by level. A plan that still needs values has not been checked. */
 export function summarizeSafety({ warnings = [], notes = [], inputs }: CheckedParts): SafetySummary {
   const dangers = warnings.filter(({ isDanger }) => isDanger).map(({ message }) => message);
-  const notChecked = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
-  const summary = { dangers, notChecked, notes: [...notes] };
+  const toReview = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
+  const summary = { dangers, toReview, notes: [...notes] };
   if (dangers.length > 0) return { level: 'danger', ...summary };
-  return { level: notChecked.length > 0 || inputs !== undefined ? 'review' : 'routine', ...summary };
+  return { level: toReview.length > 0 || inputs !== undefined ? 'review' : 'routine', ...summary };
 }
 
 /** Lists the warnings that a human has yet to judge, and that therefore prevent automatic approval. */

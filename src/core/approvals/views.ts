@@ -22,14 +22,15 @@ export function summarizeApprovals(options: {
     ApprovalStatus.options.map((status) => [status, countByStatus(status)]),
   ) as ApprovalSummary['counts'];
   const counted = approvalRequests.filter(
-    (approvalRequest) => approvalRequest.kind === 'plan_approval' && !excludedStatuses.has(approvalRequest.status),
+    (approvalRequest) => approvalRequest.kind !== 'confirmation' && !excludedStatuses.has(approvalRequest.status),
   );
   const titles = new Map(proposals.map((proposal) => [proposal.id, proposal.plan.title]));
   return {
     incident: incident.id,
     status: incident.status,
     counts,
-    all_approved: counted.length > 0 && counted.every((approvalRequest) => approvalRequest.status === 'approved'),
+    // A user who has run a suggested plan has agreed to it.
+    all_approved: counted.length > 0 && counted.every(({ status }) => status === 'approved' || status === 'done'),
     any_rejected: counted.some((approvalRequest) => approvalRequest.status === 'rejected'),
     approvalRequests: approvalRequests.map((approvalRequest) => ({
       approvalRequest: formatName(approvalRequest),

@@ -81,7 +81,13 @@ async function sendEmails(ports: EmailPorts, row: Announcement, incident: Incide
 async function listRecipients(store: Store, row: Announcement, incident: Incident): Promise<Recipient[]> {
   const partition = incidentPartition(row.tenant, row.incident);
   const decisions = await loadItems(store, schemas.decision, partition, prefixes.decision);
-  const participants = decisions.filter(({ value }) => value.verdict === 'approved').map(({ value }) => value.by);
+  const requests = await loadItems(store, schemas.approvalRequest, partition, prefixes.approvalRequest);
+  const participants = [
+    ...decisions.flatMap(({ value }) => (value.verdict === 'approved' ? value : [])),
+    ...requests.flatMap(({ value: { takenBy = [], report } }) => [...takenBy, ...(report ? [report] : [])]),
+  ].map(({ by }) => by);
+  // If nobody reported a change, anybody who was asked to make it may have done so.
+  const isUnreported = requests.some(({ value }) => value.status === 'done' && value.report === undefined);
   const proposals = await loadItems(store, schemas.proposal, partition, prefixes.proposal);
   // Everyone who was notified of an automatic fix also gets its outcome.
   const isAutomatic = proposals.some(
@@ -90,7 +96,7 @@ async function listRecipients(store: Store, row: Announcement, incident: Inciden
   const isInAudience = ({ id }: User) =>
     row.audience === 'approvers' ||
     id === incident.assignee ||
-    (row.audience === 'participants' && (isAutomatic || participants.includes(id)));
+    (row.audience === 'participants' && (isAutomatic || isUnreported || participants.includes(id)));
   const skipped = [...row.sent, ...row.refused, row.except];
   const approvers = (await listApprovers(store, row.tenant))
     .filter((user) => canAccessProject(user, incident.project))

@@ -3,7 +3,7 @@ import { formatCount } from '../../contracts/common/text.ts';
 import { type Change, type Entry, formatEntry, formatLabel, type Section } from '../../contracts/decision/section.ts';
 import { formatStep } from '../../contracts/decision/steps.ts';
 import type { DecisionView } from '../../contracts/decision/view.ts';
-import { type IncidentOverview, listExternalLinks, listOverviewSections } from '../../contracts/incidents/overview.ts';
+import { type IncidentOverview, listExternalLinks, listMessageSections } from '../../contracts/incidents/overview.ts';
 import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
 import { sanitize, sanitizeLong } from './sanitize.ts';
 
@@ -133,7 +133,7 @@ export const renderButton = (label: string, url: string): EmailBlock => ({
 
 /** Lays out the overview of an incident with its links. */
 export function renderOverview(overview: IncidentOverview): EmailBlock {
-  const sections = listOverviewSections(overview).map(({ label, lines }) => ({
+  const sections = listMessageSections(overview).map(({ label, lines }) => ({
     label,
     lines: lines.map(sanitizeLong),
   }));

@@ -4,9 +4,10 @@ import type { User } from '../../contracts/auth/user.ts';
 import { formatLocation } from '../../contracts/aws/resources.ts';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { summarizeChanges } from '../../contracts/changes/sentence.ts';
-import { truncateText } from '../../contracts/common/text.ts';
+import { toSentence, truncateText } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
 import type { IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
+import { formatRequestHeading } from '../../contracts/decision/request.ts';
 import type { PlanContext } from '../../contracts/decision/section.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
@@ -76,7 +77,7 @@ export interface ApprovalEmailContext {
   incident: Pick<Incident, 'id' | 'title' | 'triage'>;
   overview: Pick<IncidentOverview, 'title' | 'what'>;
   approvalRequest: PlanContext &
-    Pick<ApprovalDetails, 'code' | 'expiresAt' | 'keepsChanges' | 'skipsStep' | 'citations'>;
+    Pick<ApprovalDetails, 'kind' | 'status' | 'code' | 'expiresAt' | 'keepsChanges' | 'skipsStep' | 'citations'>;
   changes?: ChangeReport | undefined;
 }
 
@@ -91,7 +92,7 @@ const maxEvidenceLines = 6;
 export function renderRequestEmail(context: ApprovalEmailContext, url: string): RenderedEmail {
   const { approvalRequest } = context;
   const { evidence } = approvalRequest.plan;
-  const template = approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
+  const template = selectRequestTemplate(approvalRequest);
   const omitted = evidence.length - maxEvidenceLines;
   return renderEmail({
     ...template,
@@ -109,6 +110,11 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
   });
 }
 
+function selectRequestTemplate({ userSteps, confirmation }: PlanContext) {
+  if (userSteps !== undefined) return templates.userSteps;
+  return confirmation === undefined ? templates.request : templates.confirmation;
+}
+
 /** The final status of an approval request. */
 export type ApprovalOutcome = keyof typeof templates.ended.outcomes;
 
@@ -117,18 +123,19 @@ export function renderOutcomeEmail(
   context: ApprovalEmailContext,
   result: { outcome: ApprovalOutcome; by: string; at: string },
 ): RenderedEmail {
-  const { confirmation, keepsChanges, skipsStep } = context.approvalRequest;
+  const { userSteps, confirmation, keepsChanges, skipsStep, withdrawnBecause } = context.approvalRequest;
+  const { subject, paragraphs, outcomes } = userSteps ? templates.userStepsEnded : templates.ended;
   const choice = confirmation && getAnswer(confirmation, { status: result.outcome, keepsChanges, skipsStep }).label;
-  const hasChoice = choice !== undefined && result.outcome !== 'withdrawn';
-  const outcome = (hasChoice ? templates.confirmation.outcome : templates.ended.outcomes[result.outcome])
-    .replaceAll('{choice}', () => choice ?? '')
-    .replaceAll('{at}', formatUtcMinute(result.at))
-    .replaceAll('{by}', () => result.by);
-  return renderEmail({
-    subject: templates.ended.subject,
-    paragraphs: templates.ended.paragraphs,
-    variables: { ...buildTemplateVariables(context), outcome },
-  });
+  const hasChoice = choice !== undefined && result.outcome !== 'withdrawn' && userSteps === undefined;
+  const values: Record<string, string> = {
+    choice: choice ?? '',
+    at: formatUtcMinute(result.at),
+    by: result.by || 'A user',
+    because: withdrawnBecause ? toSentence(withdrawnBecause) : '',
+  };
+  const template = hasChoice ? templates.confirmation.outcome : outcomes[result.outcome];
+  const outcome = template.replace(/\{(\w+)\}/g, (_, name) => values[name] ?? '').trim();
+  return renderEmail({ subject, paragraphs, variables: { ...buildTemplateVariables(context), outcome } });
 }
 
 /** Renders the email about a change to an incident. It has no link if the server's URL is unknown. */
@@ -182,6 +189,7 @@ function buildTemplateVariables(context: ApprovalEmailContext): Record<string, s
     location: [location, plan.target.namespace].filter(Boolean).join('/') || 'an unknown location',
     object: `${kind} ${name}${container === undefined ? '' : ` (${container})`}`,
     plan: plan.title,
+    heading: formatRequestHeading(approvalRequest),
     expires: formatUtcMinute(approvalRequest.expiresAt),
     default: approvalRequest.confirmation?.expired.label ?? '',
     code: approvalRequest.code,

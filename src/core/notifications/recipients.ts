@@ -26,7 +26,7 @@ export interface PendingEmails {
 
 /**
  * Determines who needs an email about an approval request. Each approver gets the request once. The outcome goes only
- * to those who got the request and did not decide.
+ * to those who got the request and neither decided nor reported running it.
  *
  * @returns Undefined if the request is past its expiry but still open. The workflow will expire it and queue the
  * emails.
@@ -60,12 +60,12 @@ export async function findPendingEmails(
     };
 
   const decisions = await listDecisions(store, approvalRequest);
+  const last = approvalRequest.report ?? decisions.at(-1);
   const recipients = withEmail.filter((user) => {
     const notification = findNotification(user);
     const isNotified = notification?.outcomeSentAt !== undefined || notification?.failedAt !== undefined;
-    return wasRequestSent(notification) && !isNotified && !decisions.some(({ by }) => by === user.id);
+    return wasRequestSent(notification) && !isNotified && ![...decisions, last].some((item) => item?.by === user.id);
   });
-  const last = decisions.at(-1);
   const by = approvers.find((user) => user.id === last?.by)?.name ?? last?.by ?? '';
   const at = status === 'expired' ? approvalRequest.expiresAt : (last?.at ?? now);
   return { approvalRequest, now, content: { kind: 'ended', outcome: status, by, at }, recipients, notifications };

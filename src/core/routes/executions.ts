@@ -193,6 +193,7 @@ async function loadExecution(store: Store, remediation: Remediation, proposal: P
 }
 
 function getMode({ plan, policy }: Proposal): Execution['mode'] {
+  if (policy?.verdict === 'suggest') return 'suggestion';
   if (plan.steps.some((step) => step.type === 'runbook.step' && (step.definition.checkpoint || step.definition.manual)))
     return 'checkpoints';
   return policy?.verdict === 'allow' ? 'automatic' : 'plan_approval';

@@ -90,7 +90,7 @@ async function loadLinkDetails(
   const { what } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
-    approvalRequest: omitRawValues(omitCommands(details, open)),
+    approvalRequest: omitRawValues(omitCommands(details)),
     incident: {
       id,
       title,
@@ -126,20 +126,16 @@ function omitRawValues({ previousOutput: _output, edit, inputError, ...details }
   };
 }
 
-/**
- * A command that Mendgate did not derive from a diff or a runbook is shown only after sign-in. The same goes for a request
- * whose time has run out, and for one to which the policy objects, because only a known user can acknowledge that.
- */
-function omitCommands({ report, ...details }: ApprovalDetails, isOpen: boolean): ApprovalDetails {
-  const { plan, objections } = details;
-  const isShown = (number: number) => isOpen && objections === undefined && plan.steps[number - 1]?.type !== 'command';
+/** Whoever has the link need not be a user, so the commands and what they printed are shown only after sign-in. */
+function omitCommands({ report, ...details }: ApprovalDetails): ApprovalDetails {
+  const { plan } = details;
   const steps = plan.steps.map((step) =>
     step.type === 'command' ? { ...step, command: undefined, undo: undefined } : step,
   );
   return {
     ...details,
     plan: { ...plan, steps },
-    steps: details.steps.map((step) => (isShown(step.number) ? step : withholdCommands(step))),
+    steps: details.steps.map(withholdCommands),
     ...(report && { report: { by: report.by, at: report.at } }),
   };
 }

@@ -223,6 +223,7 @@ async function diagnoseTarget(
   const planning = options.plans
     ? await buildOfflinePlans({
         cluster: cluster ?? clusterState,
+        context: 'context' in target ? target.context : undefined,
         at,
         records,
         findings: diagnosis.findings,

@@ -1,5 +1,6 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
+import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -19,11 +20,20 @@ import { hashJson } from '../../core/platform/store/hash.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
 
+/** A plan whose steps the reader runs, because there is no server. `rank` is that of its finding. */
+interface OfflinePlan {
+  rank: number;
+  plan: Plan;
+  /** The kubeconfig context that its commands name. A snapshot has none. */
+  cluster: string | undefined;
+  isOffline: true;
+}
+
 /** Proposed plans, and the findings for which no plan could be built. `rank` is that of the finding. */
 export interface OfflinePlans {
-  plans: { rank: number; plan: Plan; policy: PolicyDecision }[];
+  plans: (OfflinePlan & { policy: PolicyDecision; objections: string[] })[];
   /** The plans that Mendgate does not recommend, if they were asked for. */
-  options?: { rank: number; plan: Plan }[];
+  options?: OfflinePlan[];
   unplanned: { rank: number; object: string; reason: string }[];
   /** The plans that need a value from an approver. Their findings are also in `unplanned`. */
   incomplete: Plan[];
@@ -36,6 +46,8 @@ const assumedDryRun = { ok: true, rollback: { ok: true } };
 export async function buildOfflinePlans(options: {
   /** An exported incident has only its evidence to build on. */
   cluster: Cluster | ClusterStateRecord;
+  /** The kubeconfig context of a live cluster. */
+  context?: string | undefined;
   at: Instant;
   records: readonly Pick<FindingRecord, 'analysis' | 'actions' | 'onRequest'>[];
   findings: Diagnosis['findings'];
@@ -45,6 +57,7 @@ export async function buildOfflinePlans(options: {
   const { cluster, at, records, findings, config } = options;
   const isSimulated = 'isSimulated' in cluster && cluster.isSimulated;
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
+  const place = { cluster: options.context, isOffline: true } as const;
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
   const incomplete: Plan[] = [];
@@ -80,7 +93,9 @@ export async function buildOfflinePlans(options: {
       continue;
     }
     const facts = buildPolicyFacts({ plan, isSimulated, severity: undefined, dryRun: assumedDryRun });
-    plans.push({ rank, plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
+    const policy = evaluatePolicy(config.policy, facts, policyVersion);
+    const objections = policy.verdict === 'refuse' ? [toSentence(policy.reason)] : [];
+    plans.push({ rank, plan, ...place, policy, objections });
   }
   for (const finding of splitFindings(findings)) {
     const object = `${finding.object.kind} ${finding.object.name}`;
@@ -97,5 +112,8 @@ export async function buildOfflinePlans(options: {
   const built = requested.flatMap(({ rank, analysis, actions }) =>
     actions.map((action) => ({ rank, ...buildPlan({ ...context, analysis, action }) })),
   );
-  return { ...result, options: built.flatMap((item) => ('plan' in item ? { rank: item.rank, plan: item.plan } : [])) };
+  return {
+    ...result,
+    options: built.flatMap((item) => ('plan' in item ? { rank: item.rank, plan: item.plan, ...place } : [])),
+  };
 }

@@ -1,4 +1,6 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { getUserTask, userStepHeadings } from '../../contracts/decision/request.ts';
+import type { Readers } from '../../contracts/decision/section.ts';
 import { formatEntry, type PlanContext } from '../../contracts/decision/section.ts';
 import { formatStep } from '../../contracts/decision/steps.ts';
 import { describeDecision } from '../../contracts/decision/view.ts';
@@ -45,32 +47,34 @@ export function formatEvent(
     case 'reasoning_applied':
       return formatLine(`${detail.message}`);
     case 'approval_requested': {
-      const plan = request?.plan;
-      if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
-        return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
-      const { level, sections } = describeDecision(request);
-      const lines = [
-        `Rating: ${safetyLevelLabels[level]}`,
-        ...sections.flatMap(({ entries, steps = [], changes = [] }) => [
-          ...entries.flatMap(formatEntry),
-          ...steps.flatMap((step) => [
-            formatStep(step, steps),
-            ...((!step.isReference && step.command?.split('\n')) || []),
-          ]),
-          ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
-        ]),
-        ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),
-      ];
+      const task = request && getUserTask(request);
+      const show = `${command} approvals show ${detail.code}`;
+      if (request && task)
+        return [
+          formatLine(`${userStepHeadings[task].toLowerCase()}: ${request.plan.title}`),
+          // As in an email, a command in a log could not be withdrawn.
+          ...formatPlan(request, 'mailbox'),
+          `      Command:  ${show}\n`,
+        ].join('\n');
+      if (request === undefined || detail.question !== undefined || request.plan.inputs !== undefined)
+        return `${formatLine(`input required: ${detail.question ?? request?.plan.title}`)}\n      Review:   ${show}\n`;
       return [
         formatLine(`approval required: ${request.plan.title}`),
-        ...lines.map((line) => `      ${sanitizeLine(line)}`),
-        '',
+        ...formatPlan(request, 'users'),
         `      Review:   ${command} approvals list`,
         `      Approve:  ${command} approve ${detail.code}`,
         `      Reject:   ${command} reject ${detail.code}`,
         '',
       ].join('\n');
     }
+    case 'steps_taken':
+      return formatLine(`taken by ${entry.actor.id}`);
+    case 'steps_reported':
+      return formatLine(`${entry.actor.id} reports having run it`);
+    case 'steps_observed':
+      return formatLine('a user has made the change');
+    case 'plan_invalidated':
+      return detail.message === undefined ? undefined : formatLine(`plan dropped: ${detail.message}`);
     case 'decision_made':
       return formatLine(`${detail.skipStep ? 'step skipped' : detail.verdict} by ${entry.actor.id}`);
     case 'approval_expired':
@@ -103,4 +107,22 @@ export function formatEvent(
     default:
       return undefined;
   }
+}
+
+/** Formats the view of a decision as indented lines, with an empty one at the end. */
+function formatPlan(request: PlanContext, readers: Readers): string[] {
+  const { level, sections } = describeDecision(request, readers);
+  const lines = [
+    `Rating: ${safetyLevelLabels[level]}`,
+    ...sections.flatMap(({ entries, steps = [], changes = [] }) => [
+      ...entries.flatMap(formatEntry),
+      ...steps.flatMap((step) => {
+        const isShown = !step.isReference && step.runBy === 'mendgate';
+        return [formatStep(step, steps), ...((isShown && step.command?.split('\n')) || [])];
+      }),
+      ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
+    ]),
+    ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),
+  ];
+  return [...lines.map((line) => `      ${sanitizeLine(line)}`), ''];
 }

@@ -1,7 +1,8 @@
 import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
+import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
-import { hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
+import { getPlanLabel, hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
   compareOperations,
@@ -60,12 +61,13 @@ const quote = ({ facts }: Attempt, message: string | undefined): string | undefi
 const listVoters = ({ facts }: Attempt, request: string | undefined, verdict: 'approved' | 'rejected') =>
   facts.decisions.filter((decision) => decision.approvalRequest === request && decision.verdict === verdict);
 
-const findApproval = ({ facts, proposal }: Attempt) =>
-  facts.approvalRequests.find((request) => request.proposal === proposal.id && request.kind === 'plan_approval');
+/** Returns the request that asked to approve the plan, or to run it. */
+const findRequest = ({ facts, proposal }: Attempt) =>
+  facts.approvalRequests.find((request) => request.proposal === proposal.id && request.kind !== 'confirmation');
 
 /** Returns undefined if no record says who approved the plan. */
 function describeApprovers(attempt: Attempt): string | undefined {
-  const request = findApproval(attempt);
+  const request = findRequest(attempt);
   if (request?.status === 'approved')
     return `approved by ${request.approvals.join(' and ')}${request.approvedAlone ? ' in single-approver mode' : ''}`;
   const { policy } = attempt.proposal;
@@ -77,18 +79,29 @@ function describeApprovers(attempt: Attempt): string | undefined {
 
 function describeNotRun(attempt: Attempt): Sentences {
   const { proposal, remediation, name } = attempt;
-  const request = findApproval(attempt);
+  const request = findRequest(attempt);
   const [rejection] = listVoters(attempt, request?.id, 'rejected');
   if (rejection)
     return [toSentence(`${name} was rejected by ${[rejection.by, rejection.reason].filter(Boolean).join(': ')}`)];
-  if (request?.status === 'expired') return [`${name} did not run, because its approval request expired.`];
+  const isSuggestion = request?.kind === 'suggestion';
+  if (request?.status === 'expired')
+    return [
+      isSuggestion
+        ? `${name} was suggested, and nobody ran it in time.`
+        : `${name} did not run, because its approval request expired.`,
+    ];
+  // Somebody may have copied its command.
+  if (isSuggestion && request.withdrawnBecause !== undefined)
+    return [`${name} was suggested, and then withdrawn.`, quote(attempt, request.withdrawnBecause)];
   const refusal = getDryRunRefusal(proposal);
   if (refusal !== undefined) return [`${name} did not pass the dry run.`, quote(attempt, refusal)];
   if (remediation?.status !== 'ended')
     return [remediation && request?.status === 'approved' && `${name} was ${describeApprovers(attempt)}.`];
   // The incident says why it was closed or investigated again.
   if (proposal.status === 'withdrawn' && remediation.outcome === 'withdrawn') return [];
-  return [`${name} changed nothing.`, describeStop(attempt) ?? quote(attempt, remediation.reason)];
+  // Unlike the reason of a remediation, these two never quote evidence.
+  const ruling = proposal.policy?.verdict === 'refuse' ? proposal.policy.reason : getPlanLabel(remediation).meaning;
+  return [`${name} did not run.`, describeStop(attempt) ?? quote(attempt, remediation.reason) ?? toSentence(ruling)];
 }
 
 function describeRun(attempt: Attempt): Sentences {
@@ -98,7 +111,8 @@ function describeRun(attempt: Attempt): Sentences {
   const completed = forward.filter(hasSucceeded);
   const isComplete = completed.length === plan.steps.length;
   const at = (isComplete ? forward.at(-1)?.completedAt : forward[0]?.startedAt) ?? proposal.createdAt;
-  const origin = [describeApprovers(attempt), `at ${formatUtcMinute(at)}`].filter(Boolean).join(', ');
+  const runners = describeRunners(plan, operations);
+  const origin = [describeApprovers(attempt), runners, `at ${formatUtcMinute(at)}`].filter(Boolean).join(', ');
   const progress =
     plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
   const skipped = describeSkips(attempt);
@@ -140,7 +154,7 @@ function describeRun(attempt: Attempt): Sentences {
   );
   if (verification && hasFixFailed(verification))
     return [
-      `${name} ${verification.verdict === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
+      `${name}${runners ? `, ${runners},` : ''} ${verification.verdict === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
       // The details of every attempt would not fit on a phone.
       !isSuperseded && quote(attempt, verification.message),
       ...leftovers,
@@ -168,6 +182,8 @@ function describeStop(attempt: Attempt): string | undefined {
   for (const request of facts.approvalRequests) {
     const { id, confirmation, status } = request;
     if (request.proposal !== proposal.id || confirmation === undefined || !request.acknowledged) continue;
+    if (request.userSteps && request.withdrawnBecause !== undefined)
+      return `The steps for a user were withdrawn. ${quote(attempt, request.withdrawnBecause) ?? ''}`.trim();
     const { label, next } = getAnswer(confirmation, request);
     if (next !== 'close' && next !== 'roll_back') continue;
     const [decision] = status === 'approved' || status === 'rejected' ? listVoters(attempt, id, status) : [];

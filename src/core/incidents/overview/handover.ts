@@ -117,6 +117,8 @@ function listAdvice(facts: OverviewFacts): string[] {
     ...(page && remedies.length === 0 ? [`Read "${page.title}", which is about this alert.`] : []),
   ];
   if (advice.length > 0) return advice;
+  if (plans.some(({ remediation }) => remediation.outcome === 'refused' || remediation.outcome === 'stopped'))
+    return ['Remove what kept the plan from running and investigate again, or fix the cause another way.'];
   if (finding) return [describeLackOfFix(finding, plans.length > 0)];
   // A user's report never resolves by itself.
   if (incident.source === 'manual' && incident.health === 'healthy')

@@ -29,7 +29,7 @@ const maxOthers = 3;
 /** Summarizes an incident. */
 export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { incident, proposals, reasoning, draft } = facts;
-  const { state, label, text, commands = [] } = describeProgress(facts);
+  const { state, label, awaitsUserSteps, text, commands = [] } = describeProgress(facts);
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
   const { headline, seen, ...explained } = explainIncident(facts);
@@ -46,6 +46,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   return {
     state,
     label,
+    awaitsUserSteps,
     title: formatIncidentTitle(incident),
     what: [describeAlerts(facts), describeLabels(facts), incident.located?.assumption].filter(Boolean).join(' '),
     where: describeLocation(incident),

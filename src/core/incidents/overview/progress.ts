@@ -1,11 +1,12 @@
 import type { ApprovalRequestView } from '../../../contracts/api/incidents.ts';
 import { capitalize, toSentence } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { getUserTask, userStepHeadings } from '../../../contracts/decision/request.ts';
 import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
-import { getPullRequestUrl, isRestartPlan } from '../../../contracts/remediation/step.ts';
+import { getPullRequestUrl, isRestartPlan, isSuggested } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { haveSymptomsPersisted } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
@@ -17,7 +18,7 @@ import { describeHandover, formatCommand } from './handover.ts';
 import { namePlan } from './problem.ts';
 
 /** Where an incident stands, and what a user should do about it. */
-export interface Progress extends Pick<IncidentOverview, 'state' | 'label'> {
+export interface Progress extends Pick<IncidentOverview, 'state' | 'label' | 'awaitsUserSteps'> {
   text: string;
   commands?: string[];
 }
@@ -25,8 +26,8 @@ export interface Progress extends Pick<IncidentOverview, 'state' | 'label'> {
 /** Derives an incident's state and the next step. */
 export function describeProgress(facts: OverviewFacts): Progress {
   const progress = describeState(facts);
-  // Every other text assumes that a plan can be approved and run.
-  if (facts.isKillSwitchOn) {
+  // Every other text assumes that a plan can be approved and run. The switch cannot stop a user.
+  if (facts.isKillSwitchOn && !progress.awaitsUserSteps) {
     const text = 'The kill switch is on, so no plan can be approved or run. Find out why before you turn it off.';
     return { ...progress, text, commands: ['mendgate kill-switch status', ...(progress.commands ?? [])] };
   }
@@ -63,7 +64,13 @@ function describeActive(facts: OverviewFacts): Progress {
     const others = requests.length > 1 && `${requests.length} requests are waiting in total.`;
     const commands = requests.slice(0, 3).map(({ code }) => formatCommand('mendgate approvals show', code));
     const blocker = requests.find((item) => item.blocker)?.blocker;
-    return { state: 'pending', label, text: blocker ?? [text, note || others].filter(Boolean).join(' '), commands };
+    return {
+      state: 'pending',
+      label,
+      ...(request.userSteps && { awaitsUserSteps: true }),
+      text: blocker ?? [text, note || others].filter(Boolean).join(' '),
+      commands,
+    };
   }
   if (facts.incident.review)
     return { state: 'pending', label: 'Needs a triage review', text: 'Confirm or correct the triage to continue.' };
@@ -107,6 +114,16 @@ function describeWaiting(facts: OverviewFacts, { remediation, proposal }: Curren
 function describeRequest(request: ApprovalRequestView, plan: Plan) {
   const { confirmation, approvals, requiredApprovals, expiresAt } = request;
   const name = `"${plan.title}"`;
+  const task = getUserTask(request);
+  if (task !== undefined) {
+    const texts = {
+      suggestion: `Review ${namePlan(plan)}, and run it yourself.`,
+      step: `Run your part of ${name}, so that the plan can continue.`,
+      undo: `${confirmation?.chatMessage ?? ''} The request has the undo of ${name}.`.trim(),
+    };
+    const takers = request.takenBy?.map(({ by }) => by).join(' and ');
+    return { label: userStepHeadings[task], text: texts[task], note: takers && `It is taken by ${takers}.` };
+  }
   if (confirmation) {
     const note = `Without an answer by ${formatUtcMinute(expiresAt)}, the default applies: "${confirmation.expired.label}".`;
     return { label: 'Needs a decision', text: `Decide how ${name} continues.`, note };
@@ -119,7 +136,12 @@ function describeRequest(request: ApprovalRequestView, plan: Plan) {
   return { label: 'Needs approval', text: `Approve or reject ${namePlan(plan)}.`, note };
 }
 
-function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPlan): Progress {
+function describeRunning({ operations, approvalRequests }: OverviewFacts, { proposal }: CurrentPlan): Progress {
+  const report = approvalRequests.find((item) => item.proposal === proposal.id && !item.acknowledged)?.report;
+  if (report || isSuggested(proposal.plan)) {
+    const text = `Wait while Mendgate checks what ${report?.by ?? 'a user'} has run.`;
+    return { state: 'running', label: 'Run by a user', text };
+  }
   const own = operations.filter((operation) => operation.proposal === proposal.id);
   // A change in Git waits for a human to commit or merge it.
   const waiting = own.find(

@@ -3,6 +3,7 @@ import type { IncidentDetails } from '../../../contracts/api/incidents.ts';
 import { formatAwsLocation, formatResource } from '../../../contracts/common/resource.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
 import { attemptLabels, getStatusName, hasEnded } from '../../../contracts/incidents/lifecycle.ts';
@@ -10,6 +11,7 @@ import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { getOrigin } from '../../../contracts/remediation/plan.ts';
+import { isSuggested } from '../../../contracts/remediation/step.ts';
 
 const maxListItems = 20;
 const maxTimelineRows = 200;
@@ -27,7 +29,10 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   plan_withdrawn: 'Plan withdrawn',
   plan_invalidated: 'Plan invalidated',
   decision_made: 'Decision',
-  approval_expired: 'Approval request expired',
+  approval_expired: 'Request expired',
+  steps_taken: 'Steps taken',
+  steps_reported: 'Steps reported as run',
+  steps_observed: 'Change by a user seen',
   execution_started: 'Execution started',
   execution_stopped: 'Execution stopped',
   verification_completed: 'Recovery checked',
@@ -151,14 +156,16 @@ function describeCauses({ incident, findings }: IncidentDetails): string[] {
   ];
 }
 
-function describePlans({ proposals, episodes = [] }: IncidentDetails): string[] {
+function describePlans({ proposals, operations, episodes = [] }: IncidentDetails): string[] {
   const plans = proposals.toSorted((a, b) => secondsBetween(b.createdAt, a.createdAt) || a.attempt - b.attempt);
   const blocks = plans.flatMap(({ id, plan, status }, index) => {
     const episode = episodes.find((item) => item.id === id);
     const outcome = episode ? [`Outcome: ${attemptLabels[episode.outcome].name} (${episode.observation.message})`] : [];
+    const own = operations.filter(({ proposal }) => proposal === id);
+    const progress = describeRunners(plan, own) ?? (isSuggested(plan) ? `suggested, not run (${status})` : status);
     return [
       `### Plan ${index + 1}: ${escapeText(plan.title)}`,
-      formatList([`Status: ${status}`, `Basis: ${plan.basis}`, ...outcome]),
+      formatList([`Status: ${progress}`, `Basis: ${plan.basis}`, ...outcome]),
       formatDiff(plan.diff),
     ];
   });

@@ -95,9 +95,10 @@ function append(thread: ChannelThread, notification: Notification | undefined): 
 }
 
 function digestRequest(request: ApprovalRequest, { incident }: IncidentSnapshot): string {
-  const { status, planHash, approvals, expiresAt, escalationLevel = 0, question } = request;
+  const { status, planHash, approvals, expiresAt, escalationLevel = 0, question, takenBy, objections } = request;
   const comments = isOpen(request) ? (incident.comments?.count ?? 0) : 0;
-  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, comments, ...(question ? [question] : [])]);
+  const occasional = [question, takenBy, objections].filter((value) => value !== undefined);
+  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, comments, ...occasional]);
 }
 
 function digestIncident(snapshot: IncidentSnapshot): string {

@@ -3,15 +3,16 @@ import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
-import { capitalize, sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import { listAnswers } from '../../../contracts/decision/answers.ts';
+import { formatRequestHeading, getUserTask } from '../../../contracts/decision/request.ts';
 import { type Entry, formatLabel } from '../../../contracts/decision/section.ts';
 import { formatStep } from '../../../contracts/decision/steps.ts';
 import { describeDecision } from '../../../contracts/decision/view.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
-import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
+import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
+import { getEventHeading, listExternalLinks, listMessageSections } from '../../../contracts/incidents/overview.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer } from '../../../contracts/remediation/remediation.ts';
@@ -102,11 +103,9 @@ export async function buildMessage(
   const request = snapshot.requests.find((item) => item.id === notification.approvalRequest);
   if (request !== undefined) {
     const report = await loadIncidentChanges(ports.store, snapshot.incident);
-    const facts = {
-      Details: text,
-      Alert: title,
-      [changesLabel]: report && summarizeChanges(report, { values: 'none' }),
-    };
+    const changes = report && summarizeChanges(report, { values: 'none' });
+    // A request to undo a fix starts with its reason.
+    const facts = { Details: text, ...(getUserTask(request) !== 'undo' && { Alert: title, [changesLabel]: changes }) };
     return { ...common, ...(await describeRequest(ports, request, facts)) };
   }
 
@@ -118,7 +117,7 @@ export async function buildMessage(
     title: sanitize(`${heading}: ${overview.title}`),
     facts: [
       ...toFacts({ Details: text, Severity: incident.severity }),
-      ...listOverviewSections(overview).map(({ label, lines }) => ({
+      ...listMessageSections(overview).map(({ label, lines }) => ({
         label,
         value: lines.map(sanitizeLong).join('\n'),
       })),
@@ -202,7 +201,7 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
     Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });
   return {
-    title: sanitize(`${capitalize(planLabels[status].name)}: ${plan.title}`),
+    title: sanitize(`${formatRequestHeading(request)}: ${plan.title}`),
     facts: [
       ...toFacts(context),
       ...before,
@@ -219,6 +218,7 @@ async function describeWait(
   { approvals, requiredApprovals, confirmation, singleApprover }: ApprovalDetails,
   approvers: Awaited<ReturnType<typeof listApprovers>>,
 ): Promise<Facts> {
+  if (request.userSteps) return { Expires: formatUtcMinute(request.expiresAt) };
   const eligible = await selectPlanApprovers(store, approvers, (await requireProposal(store, request)).value);
   const others = (singleApprover ? approvers : eligible)
     .filter(({ id }) => !approvals.includes(id))
@@ -234,6 +234,7 @@ function describeResult(request: ApprovalRequest): Facts {
   const { status, schedule, confirmation } = request;
   return {
     Starts: status === 'approved' ? schedule && formatSchedule(schedule) : undefined,
-    Answer: confirmation && status !== 'withdrawn' ? getAnswer(confirmation, request).label : undefined,
+    Answer:
+      confirmation && status !== 'withdrawn' && status !== 'done' ? getAnswer(confirmation, request).label : undefined,
   };
 }

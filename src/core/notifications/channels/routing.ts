@@ -21,13 +21,14 @@ type NotificationRow = Extract<OutboxRow, { kind: 'notify' | 'announce' }>;
 const followUpEvents: readonly Notification['event'][] = [
   'reminder',
   'approval_escalated',
+  'policy_overridden',
   'rolled_back',
   'recovered',
   'closed',
 ];
 /** The audit events after which a message that was sent may be out of date. */
 const stateChanges =
-  /^(approval|alternative|comment|decision|question|plan|triage|investigation|remediation|operation|incident)_/;
+  /^(approval|alternative|comment|decision|question|plan|steps|triage|investigation|remediation|operation|incident)_/;
 
 /** Returns the job's notification as a channel should receive it, or undefined if it should not. */
 export function routeNotification(

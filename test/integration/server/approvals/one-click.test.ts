@@ -8,12 +8,12 @@ import { startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 
 test.for([
-  { scenario: 'revision', level: 'routine', notChecked: [] },
-  { scenario: 'memory', level: 'routine', notChecked: [] },
+  { scenario: 'revision', level: 'routine', toReview: [] },
+  { scenario: 'memory', level: 'routine', toReview: [] },
   {
     scenario: 'config',
     level: 'review',
-    notChecked: [expect.stringMatching(/"captrue" to "authorize" \(.*\)\.$/)],
+    toReview: [expect.stringMatching(/"captrue" to "authorize" \(.*\)\.$/)],
   },
 ])('the fix of the outage $scenario is $level, and takes one click', async ({ scenario, ...safety }) => {
   const server = await startTestServer({

@@ -77,11 +77,11 @@ test('a revert says which variables and which lines of a file no evidence blames
     return read('history', 'change.revert', { fields });
   };
   expect(revert((value) => web({ env: ['A', 'B'].map((name) => ({ name, value })) }))).toMatchObject({
-    notChecked: [expect.not.stringContaining('blames'), expect.stringMatching(/^In B .*No evidence blames/)],
+    toReview: [expect.not.stringContaining('blames'), expect.stringMatching(/^In B .*No evidence blames/)],
     toConfirm: undefined,
   });
   expect(revert((value) => script(`mode=${value}`, `ddl=${value}`))).toMatchObject({
-    notChecked: [expect.stringContaining('No evidence blames ddl,')],
+    toReview: [expect.stringContaining('No evidence blames ddl,')],
   });
 });
 

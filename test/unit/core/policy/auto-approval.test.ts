@@ -52,7 +52,7 @@ test.for<[string, Situation, RegExp]>([
   ['a manual alert has a severity', { alert: { source: 'manual', severity: 'low' } }, /a user set the severity/],
   ['its confidence is the minimum', { record: { confidence: 0.7 } }, approved],
   ['its confidence is lower', { record: { confidence: 0.69 } }, /^Approval.*below the minimum/],
-  ['a restored setting is not checked', { facts: { warnings: ['In MODE, change "a" to "b".'] } }, /not routine/],
+  ['a restored setting needs a review', { facts: { warnings: ['In MODE, change "a" to "b".'] } }, /not routine/],
   ['it has something to confirm', { facts: { needsConfirmation: true } }, /not routine/],
   ['a model wrote it', { facts: { origin: 'llm' } }, /an LLM wrote/],
   [

@@ -1,4 +1,4 @@
-// Settings that evidently keep less data. A name only raises the level: any other setting is still not checked.
+// Settings that evidently keep less data. A name only raises the level: any other setting still needs a review.
 
 import parseDuration from 'parse-duration';
 import type { SettingChange } from '../../../evidence/settings/settings.ts';

@@ -1,4 +1,4 @@
-// What an approver is told about a plan: routine, not checked or a known danger, and whether one click approves it.
+// What an approver is told about a plan: Routine, Review or Danger, and whether one click approves it.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../../src/contracts/aws/evidence.ts';
@@ -220,12 +220,12 @@ test('only a known danger raises the risk, and it needs a new approval if it app
   expect(findNewObjection(dangerous, unknown.plan)).toContain('PVC data');
 });
 
-const listNotChecked = (scenario: Scenario) => summarizeSafety(checkSafety(draft(scenario))).notChecked;
+const listToReview = (scenario: Scenario) => summarizeSafety(checkSafety(draft(scenario))).toReview;
 
 test('a rollback lists every setting that comes back with the image', () => {
   const names = ['A', 'B', 'C', 'DDL_AUTO'];
   const release = (image: string, value: string) => ({ image, env: names.map((name) => ({ name, value })) });
-  expect(listNotChecked(rollBack(release('web:1', 'create-drop'), release('web:2', 'validate')))).toEqual(
+  expect(listToReview(rollBack(release('web:1', 'create-drop'), release('web:2', 'validate')))).toEqual(
     names.map((name) => expect.stringMatching(`^In ${name} .*"validate" to "create-drop".*No evidence blames`)),
   );
 });
@@ -235,7 +235,7 @@ test('a rollback to another ConfigMap lists its settings, without their secrets'
   const maps = ['old', 'new'].map((name) =>
     object('ConfigMap', name, { data: { MODE: name, DB_PASSWORD: `sunflower-${name}` } }),
   );
-  const text = listNotChecked(rollBack(use('old'), use('new'), maps)).join('\n');
+  const text = listToReview(rollBack(use('old'), use('new'), maps)).join('\n');
   expect(text).toMatch(/In MODE .*"new" to "old".*\nIn DB_PASSWORD .*masked/);
   expect(text).not.toContain('sunflower');
 });
@@ -279,8 +279,8 @@ test.for([
   { action: 'ecs.scale', before: 2, after: 3 },
   { action: 'ecs.redeploy', before: 'ecs-svc/1' },
 ])('$action is not routine if the task definition could not be read', (change) => {
-  const { notChecked } = summarizeSafety(checkSafety(inAws(service, { source: 'calculation', change })));
-  expect(notChecked).toEqual([expect.stringContaining('whether it keeps data is not known')]);
+  const { toReview } = summarizeSafety(checkSafety(inAws(service, { source: 'calculation', change })));
+  expect(toReview).toEqual([expect.stringContaining('whether it keeps data is not known')]);
 });
 
 const toVariable = (name: string) => ['env', { key: 'name', value: name }, 'value'];
