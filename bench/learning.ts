@@ -57,7 +57,6 @@ const buildPlan = ({ cause, resource }: Problem, id: string): Plan => ({
   solution: '',
   basis: '',
   diff: '',
-  preview: '',
   confidence: 0.9,
   pattern: cause,
   action: { id, params: {}, risk: 'low' },

@@ -8,6 +8,7 @@ import { git } from '../src/runtime/aws/ports/git.ts';
 import { parser } from '../src/runtime/aws/ports/parser.ts';
 import { docker } from '../src/runtime/aws/ports/probes.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
+import { inventory } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkCluster } from '../src/runtime/aws/self-test/cluster.ts';
 
@@ -21,6 +22,7 @@ const handleEvent = createStepHandler([dryRunPlan], {
   aws,
   docker,
   connectors,
+  inventory,
 });
 
 /** Validates a plan with a server-side dry run. */

@@ -8,7 +8,7 @@ import type { PlanContext } from '../../src/contracts/decision/section.ts';
 import { isIrreversible } from '../../src/contracts/remediation/step.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { Time } from '../components/time.tsx';
-import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
+import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
 import { DryRunView } from './dry-run-view.tsx';
 
@@ -57,12 +57,6 @@ export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], cr
               ...(createdAt === undefined ? [] : [{ label: 'Created', value: <Time at={createdAt} /> }]),
             ]}
           />
-          {plan.preview !== '' && !plan.runbook && plan.steps.every(({ type }) => type !== 'git.change') && (
-            <div>
-              <Box variant="awsui-key-label">Equivalent command (for reference only; Mendgate does not run it)</Box>
-              <TextBlock text={plan.preview} label="Equivalent command" />
-            </div>
-          )}
         </SpaceBetween>
       </ExpandableSection>
     </SpaceBetween>

@@ -9,6 +9,8 @@ imagePullSecrets: []
 cluster:
   # The `cluster` label of this cluster's alerts.
   name: in-cluster
+  # The name of this cluster in your team's kubeconfigs, for the commands that Mendgate suggests. Defaults to the name.
+  context: ""
   # The namespaces to read. Empty means all. Secrets are never readable.
   namespaces: []
   # The action groups that approved plans may use, each with its namespaces, such as {workloads: [shop]}.

@@ -10,12 +10,9 @@ import {
 } from '@aws-sdk/client-ecs';
 import type { AwsReference, ReferenceStatus } from '../../contracts/aws/evidence.ts';
 import type { RequestOf } from '../../contracts/aws/resource-types/action.ts';
-import { registrationFields, type serviceActions } from '../../contracts/aws/resource-types/ecs.ts';
+import { copyTag, registrationFields, type serviceActions } from '../../contracts/aws/resource-types/ecs.ts';
 import { isRecord } from '../../contracts/common/json.ts';
 import { type Session, sortByName } from './session.ts';
-
-/** Its value is the `FAMILY:REVISION` of the original. */
-const copyTag = 'mendgate:copy-of';
 
 /** Reads a task definition with its tags. A family's name gives its latest active revision. */
 export async function readDefinition(client: ECSClient, taskDefinition: string | undefined) {

@@ -412,6 +412,8 @@ function resolveCluster(options: StartOptions): LocalCluster | undefined {
     id: options.cluster ?? options.context,
     path: options.kubeconfig ?? defaultKubeconfig(),
     reader: options.context,
+    // Beside an executor's context, the reader's is not one with which a user could make a change.
+    ...(options.executorContext === undefined && { context: options.context }),
     ...(options.dryRunContext !== undefined && { dryRun: options.dryRunContext }),
     ...(options.executorContext !== undefined && { executor: options.executorContext }),
     evidence,

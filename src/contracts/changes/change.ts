@@ -133,5 +133,8 @@ export function summarizeDiff(diff: readonly FieldDiff[]): string {
 /** Returns the field manager with which Mendgate runs a proposal and its rollback. */
 export const formatOwnManager = (proposal: string): string => `mendgate-${proposal}`;
 
+/** Tells an object that a plan created from one of the same name that someone else did. Its value is the proposal's ID. */
+export const proposalAnnotation = 'mendgate.io/proposal';
+
 /** Whether a name is from `formatOwnManager`. Other tools can have the same prefix, such as `mendgate-ci`. */
 export const isOwnManager = (name = ''): boolean => /^mendgate-[\da-f]{20}$/.test(name);

@@ -1,41 +1,136 @@
+import { formatOwnManager, proposalAnnotation } from '../changes/change.ts';
+import { isRecord, type PatchOp } from '../common/json.ts';
+import { hasPlaceholder } from '../common/placeholders.ts';
 import { kinds, type ObjectRef } from '../kubernetes/core.ts';
-import type { KubernetesStep } from '../remediation/step.ts';
+import type { CreateStep, DeleteStep, EvictStep, KubernetesStep, PatchStep } from '../remediation/step.ts';
 import type { CommandLocation } from './location.ts';
-import { chain, formatJson, formatWords, pipeJson } from './shell.ts';
+import { formatList, formatManifestFiller, formatPatchFiller } from './masked-values.ts';
+import { chain, describeStale, formatJson, formatScript, formatWords, quoteLines, requireOutput } from './shell.ts';
 
 /** Renders a Kubernetes write or its undo as kubectl commands. */
 export function renderKubernetesStep(
   step: KubernetesStep,
   direction: 'forward' | 'rollback',
-  { context }: CommandLocation,
+  location: CommandLocation,
 ): string {
-  const { kind, namespace, name } = step.ref;
-  const kubectl = (...args: string[]) => formatWords('kubectl', ...(context ? ['--context', context] : []), ...args);
-  const scope = namespace === undefined ? [] : ['-n', namespace];
   switch (step.type) {
-    case 'kubernetes.patch': {
-      const patch = formatJson(direction === 'forward' ? step.patch : step.inverse);
-      return kubectl(...scope, 'patch', kind.toLowerCase(), name, '--type=json', '-p', patch);
-    }
+    case 'kubernetes.patch':
+      return direction === 'forward' ? renderPatch(step.ref, step.patch, location) : renderInverse(step, location);
     case 'kubernetes.create':
-      return direction === 'forward'
-        ? pipeJson(step.manifest, kubectl(...scope, 'create', '-f', '-'))
-        : kubectl(...scope, 'delete', kind.toLowerCase(), name);
+      return direction === 'forward' ? renderCreation(step, location) : renderRemoval(step, location);
     case 'kubernetes.delete':
-      return pipeJson(
-        { preconditions: { uid: step.uid } },
-        kubectl('delete', '--raw', formatPath(step.ref), '-f', '-'),
-      );
+      return renderDeletion(step, location);
     case 'kubernetes.evict':
-      return chain(
-        ...step.pods.map(({ uid, ...pod }) =>
-          pipeJson(
-            { apiVersion: 'policy/v1', kind: 'Eviction', metadata: pod, deleteOptions: { preconditions: { uid } } },
-            kubectl('create', '--raw', `${formatPath({ kind: 'Pod', ...pod })}/eviction`, '-f', '-'),
-          ),
-        ),
-      );
+      return renderEvictions(step, location);
   }
+}
+
+const formatKubectl = ({ context }: CommandLocation, namespace: string | undefined, ...args: string[]): string =>
+  formatWords('kubectl', ...(context ? ['--context', context] : []), ...(namespace ? ['-n', namespace] : []), ...args);
+
+/** Formats a verb on an object. The group is named if a custom resource of another one could have the same kind. */
+function formatVerb(verb: string, { kind, namespace, name }: ObjectRef, location: CommandLocation, ...args: string[]) {
+  const { group } = kinds[kind];
+  const type = kind.toLowerCase() + (group.includes('.') ? `.${group}` : '');
+  return formatKubectl(location, namespace, verb, `${type}/${name}`, ...args);
+}
+
+/** With Mendgate's field manager, the history shows the change as a fix, and no later diagnosis blames it. */
+const nameManager = ({ proposal }: CommandLocation): string[] =>
+  proposal === undefined ? [] : [`--field-manager=${formatOwnManager(proposal)}`];
+
+function renderPatch(ref: ObjectRef, stored: readonly PatchOp[], location: CommandLocation): string {
+  const ops = narrowTests(stored);
+  const patch = formatVerb('patch', ref, location, ...nameManager(location), '--type=json');
+  if (!hasPlaceholder(ops)) return `${patch} -p ${quoteLines(formatList(ops.map(formatJson)))}`;
+  const read = formatVerb('get', ref, location, '-o', 'json');
+  return `${read} | ${formatPatchFiller(ops, ref)} |\n${patch} --patch-file=/dev/stdin`;
+}
+
+/** Which pods are stuck shows only after the controller has acted, so the user is told to look. */
+function renderInverse({ ref, inverse, rollBackPods }: PatchStep, location: CommandLocation): string {
+  const patch = renderPatch(ref, inverse, location);
+  const advice = `Delete any pod of ${ref.name} that stays unready. A ${ref.kind} does not replace it.`;
+  return rollBackPods ? chain(patch, formatWords('echo', advice)) : patch;
+}
+
+/**
+ * A stored patch proves that a field is absent by testing its whole parent, or the object's version. The API server also
+ * accepts a test for null, which is shorter to read and survives unrelated edits.
+ */
+function narrowTests(ops: readonly PatchOp[]): PatchOp[] {
+  const { tests = [], writes = [] } = Object.groupBy(ops, ({ op }) => (op === 'test' ? 'tests' : 'writes'));
+  const added = writes.filter(({ op }) => op === 'add').map(({ path }) => path);
+  const isNamed = (element: string) => tests.some(({ path }) => path === `${element}/name`);
+  // The content of a list element without a name is all that identifies it.
+  const isIdentified = (path: string) =>
+    [...path.matchAll(/\/\d+(?=\/|$)/g)].every((match) => isNamed(path.slice(0, match.index) + match[0]));
+  const provesAbsence = ({ path }: PatchOp) =>
+    path === '/metadata/resourceVersion'
+      ? added.length > 0
+      : added.some((field) => field.slice(0, field.lastIndexOf('/')) === path) && isIdentified(path);
+  return [
+    ...tests.filter((test) => !provesAbsence(test)),
+    ...added.map((path): PatchOp => ({ op: 'test', path, value: null })),
+    ...writes,
+  ];
+}
+
+function renderCreation({ ref, manifest }: CreateStep, location: CommandLocation): string {
+  const marked = location.proposal === undefined ? manifest : addAnnotation(manifest, location.proposal);
+  const create = formatKubectl(location, ref.namespace, 'create', ...nameManager(location), '-f', '-');
+  if (hasPlaceholder(marked)) return `${formatManifestFiller(marked)} |\n${create}`;
+  const fields = Object.entries(marked).map(([key, value]) => `${formatJson(key)}: ${formatJson(value)}`);
+  return `printf %s ${quoteLines(['{', ...formatList(fields).slice(1, -1), '}'])} | ${create}`;
+}
+
+function addAnnotation(manifest: CreateStep['manifest'], proposal: string): CreateStep['manifest'] {
+  const metadata = isRecord(manifest.metadata) ? manifest.metadata : {};
+  const annotations = isRecord(metadata.annotations) ? metadata.annotations : {};
+  return { ...manifest, metadata: { ...metadata, annotations: { ...annotations, [proposalAnnotation]: proposal } } };
+}
+
+/** Deletes a created object, and not another one of the same name. */
+function renderRemoval({ ref }: CreateStep, location: CommandLocation): string {
+  const remove = formatVerb('delete', ref, location);
+  if (location.proposal === undefined) return remove;
+  const path = `jsonpath={.metadata.annotations.${proposalAnnotation.replaceAll('.', '\\.')}}`;
+  const stale = describeStale(`${ref.kind} ${ref.name}`);
+  return formatScript(
+    requireOutput(formatVerb('get', ref, location, '-o', path), formatWords(location.proposal), stale),
+    remove,
+  );
+}
+
+/** Only a raw request can have a precondition. Without a propagation policy, deleting a Job would orphan its pods. */
+function renderDeletion({ ref, uid }: DeleteStep, location: CommandLocation): string {
+  const options = formatJson({ preconditions: { uid }, propagationPolicy: 'Background' });
+  const remove = formatKubectl(location, undefined, 'delete', '--raw', formatPath(ref), '-f', '-');
+  return chain(
+    `${formatWords('printf', '%s', options)} |\n${remove} >/dev/null`,
+    formatWords('echo', `${ref.kind} ${ref.name} is being deleted.`),
+  );
+}
+
+/** Every pod is tried, because a PodDisruptionBudget can block one until the replacement of another is ready. */
+function renderEvictions({ pods }: EvictStep, location: CommandLocation): string {
+  const eviction = formatJson({
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name: '%s' },
+    deleteOptions: { preconditions: { uid: '%s' } },
+  });
+  const create = formatKubectl(location, undefined, 'create', '--raw');
+  return formatScript(
+    'evict() {',
+    `  ${formatWords('printf', eviction)} "$2" "$3" |`,
+    `  ${create} "/api/v1/namespaces/$1/pods/$2/eviction" -f - >/dev/null &&`,
+    '  echo "Pod $2 is being evicted." || failed=1',
+    '}',
+    'failed=0',
+    ...pods.map(({ namespace, name, uid }) => formatWords('evict', namespace, name, uid)),
+    'exit $failed',
+  );
 }
 
 function formatPath({ kind, namespace, name }: ObjectRef): string {

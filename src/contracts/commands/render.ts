@@ -1,10 +1,14 @@
 import { hasRollback, type PlanStep } from '../remediation/step.ts';
+import { renderAwsStep } from './aws.ts';
+import { renderRequest } from './connections.ts';
+import { renderDockerStep } from './docker.ts';
 import { renderKubernetesStep } from './kubernetes.ts';
 import type { CommandLocation } from './location.ts';
 import { renderProgram } from './programs.ts';
 
 /**
- * Renders what a user pastes into bash or zsh to run a step or to undo it. It can have several lines.
+ * Renders what a user pastes into bash or zsh to run a step or to undo it. It can have several lines. The step may be
+ * redacted: a command never writes a placeholder.
  *
  * @returns Undefined if the step has no command, or no undo.
  */
@@ -20,9 +24,15 @@ export function renderCommand(
   if (direction === 'rollback' && !hasRollback(step)) return undefined;
   switch (step.type) {
     case 'aws.change':
+      return renderAwsStep(step, direction, location);
     case 'docker.change':
+      return renderDockerStep(step, direction);
+    case 'runbook.step': {
+      const [request, connection] =
+        direction === 'forward' ? [step.request, step.connection] : [step.rollbackRequest, step.rollbackConnection];
+      return request && connection && renderRequest(request, connection);
+    }
     case 'git.change':
-    case 'runbook.step':
       return undefined;
     default:
       return renderKubernetesStep(step, direction, location);

@@ -1,26 +1,51 @@
 // Writes command lines that bash and zsh read alike, also when a user pastes them into an interactive shell.
+// They have no comments, because an interactive zsh would run those.
 
-import type { Json } from '../common/json.ts';
+import { anonymousPlaceholder, splitAtPlaceholders } from '../common/placeholders.ts';
 import { hiddenCharacters, quoteShellWord } from '../common/text.ts';
 
-/** Formats a program and its arguments as one line. */
-export const formatWords = (...words: string[]): string => words.map(quoteShellWord).join(' ');
+/** Formats a program and its arguments as one line. A masked value becomes a variable that the user must set. */
+export function formatWords(...words: string[]): string {
+  let anonymous = 0;
+  const formatPart = (part: string, index: number): string => {
+    if (index % 2 === 0) return part && quoteShellWord(part);
+    const id = part === anonymousPlaceholder ? ++anonymous : part.replace(/^<?secret[:-]|>$/g, '');
+    return requireVariable(`SECRET_${id}`, 'set it to the value that Mendgate has masked');
+  };
+  return words.map((word) => splitAtPlaceholders(word).map(formatPart).join('') || "''").join(' ');
+}
+
+/** Expands a variable. If it is not set, the shell prints the hint and does not run the command. */
+export const requireVariable = (name: string, hint: string): string =>
+  `"\${${name}?${hint.replace(/[^\w ./:,[\]-]/g, '_')}}"`;
 
 /** Formats JSON with escapes for the characters that a reader would not see. */
-export const formatJson = (value: Json): string =>
+export const formatJson = (value: unknown): string =>
   JSON.stringify(value).replace(hiddenCharacters, (characters) =>
-    characters.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
+    // kubectl reads a patch as YAML, which has no surrogate pairs. The shell's quoting shows those characters.
+    characters.replace(/[^\ud800-\udfff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
   );
 
-/** Passes JSON to a command on its standard input. */
-export const pipeJson = (value: Json, command: string): string =>
-  `${formatWords('printf', '%s', formatJson(value))} | ${command}`;
+/** Quotes lines as one word that keeps its line breaks. Use it only where indentation has no meaning, as in JSON. */
+export function quoteLines(lines: readonly string[]): string {
+  const quoteLine = (line: string) =>
+    line.replaceAll("'", "'\\''").replace(hiddenCharacters, (characters) => `'${quoteShellWord(characters)}'`);
+  return `'${lines.map(quoteLine).join('\n')}'`;
+}
+
+/** Indents each line. */
+export const indent = (text: string): string => text.replace(/^/gm, '  ');
 
 /** Joins commands, so that each runs only if the previous one has succeeded. */
 export const chain = (...commands: string[]): string => commands.join(' &&\n');
 
-/** Runs a command only if a condition holds, and otherwise fails with a message. */
-export const requireCondition = (condition: string, message: string, command: string): string =>
-  [`if ${condition}; then`, command.replace(/^/gm, '  '), `else ${formatWords('echo', message)} >&2; false; fi`].join(
-    '\n',
-  );
+/** Joins statements in a subshell, so that `exit` and their variables do not affect the user's shell. */
+export const formatScript = (...statements: string[]): string => `(\n${indent(statements.join('\n'))}\n)`;
+
+/** Formats a statement for {@link formatScript} that ends it with a message, unless a command prints the expected word. */
+export const requireOutput = (command: string, expected: string, message: string): string =>
+  `[ "$(${command})" = ${expected} ] ||\n  { ${formatWords('echo', message)} >&2; exit 1; }`;
+
+/** Says that a command was not run because its target is no longer as the plan expects. */
+export const describeStale = (target: string): string =>
+  `${target} is not as the plan expects, so nothing was changed.`;

@@ -11,6 +11,8 @@ const RoleArn = z.string().regex(/^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]{
 
 const podCredentials = '/var/run/secrets/kubernetes.io/serviceaccount';
 const localOptions = {
+  /** The name of the cluster in its users' kubeconfigs, for the commands that they run. Defaults to `id`. */
+  context: nonEmptyString.optional(),
   /** Where RBAC grants access, if not everywhere. The connection test reads the first one. */
   namespaces: z.array(NamespaceName).min(1).max(500).optional(),
 };
@@ -84,6 +86,14 @@ export function parseEksArn(text: string): EksIdentity | undefined {
   return region && account && name ? { name, account, region } : undefined;
 }
 
+/** Returns the name of a cluster in its users' kubeconfigs. `aws eks update-kubeconfig` names a context after the ARN. */
+export function getKubeContext(cluster: { id: string; context?: string | undefined; eks?: EksIdentity }): string {
+  const { id, context, eks } = cluster;
+  if (context !== undefined || eks === undefined) return context ?? id;
+  const partition = eks.region.startsWith('cn-') ? 'aws-cn' : eks.region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
+  return `arn:${partition}:eks:${eks.region}:${eks.account}:cluster/${eks.name}`;
+}
+
 /** The prefix prevents collisions with webhook secrets and signing keys. */
 export const ClusterSecret = z
   .string()
@@ -101,6 +111,8 @@ export const EksCluster = z
     region: Region.optional(),
     /** Defaults to the stack's account. Functions receive it only for clusters that have an access stack. */
     account: AccountId.optional(),
+    /** The name of the cluster in its users' kubeconfigs, for the commands that they run. Defaults to its ARN. */
+    context: nonEmptyString.optional(),
   })
   .refine(({ id, name }) => EksName.safeParse(name ?? id).success, {
     path: ['name'],
@@ -121,6 +133,7 @@ export const KubeconfigCluster = z
     reader: z.string().min(1),
     dryRun: z.string().min(1).optional(),
     executor: z.string().min(1).optional(),
+    context: localOptions.context,
   })
   .refine(({ path, secret }) => (path === undefined) !== (secret === undefined), {
     path: ['path'],
@@ -140,10 +153,12 @@ export type ClusterLocation = z.infer<typeof ClusterLocation>;
 export const identifyClusters = (
   clusters: readonly ClusterLocation[],
   home: Omit<EksIdentity, 'name'>,
-): { id: string; eks?: EksIdentity }[] =>
-  clusters.map(({ kind, id, name = id, account = home.account, region = home.region }) =>
-    kind === 'eks' ? { id, eks: { name, account, region } } : { id },
-  );
+): { id: string; context?: string; eks?: EksIdentity }[] =>
+  clusters.map(({ kind, id, context, name = id, account = home.account, region = home.region }) => ({
+    id,
+    ...(context !== undefined && { context }),
+    ...(kind === 'eks' && { eks: { name, account, region } }),
+  }));
 
 /** The identities used to read a cluster, dry-run a change and execute it. */
 export const clusterIdentities = ['reader', 'dryRun', 'executor'] as const;

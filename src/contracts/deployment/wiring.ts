@@ -194,7 +194,7 @@ export const stepWiring = {
   'start-remediations': ['store'],
   'close-incident': ['store'],
   'escalate-incident': ['store', 'inventory'],
-  'dry-run-plan': executorPorts,
+  'dry-run-plan': [...executorPorts, 'inventory'],
   'suggest-edit': ['clock', 'store', 'settings', 'llm'],
   'prove-edit': ['store', 'settings', 'clusters', 'secrets', 'git', 'renderer', 'parser'],
   'evaluate-policy': ['store', 'settings'],

@@ -247,7 +247,6 @@ export const Plan = z.strictObject({
   verification: VerificationSpec,
   finalSteps: z.array(FinalStep).min(1).optional(),
   diff: z.string(),
-  preview: z.string(),
   /** Describes the rollback. Omitted if the plan has none. */
   rollback: z.string().optional(),
   blastRadius: BlastRadius,
@@ -258,6 +257,8 @@ export const Plan = z.strictObject({
   /** A sentence for each thing that the plan depends on, and that the safety check could not see. */
   notes: z.array(z.string()).min(1).optional(),
   opinion: Opinion.optional(),
+  /** What a user's commands name: the cluster's `context` in a kubeconfig, and the proposal. The dry run sets it. */
+  location: z.strictObject({ context: z.string().optional(), proposal: z.string() }).optional(),
 });
 export type Plan = z.infer<typeof Plan>;
 nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.');

@@ -4,7 +4,7 @@ import { FieldDiff } from '../changes/change.ts';
 import { Json, PatchOp } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { ConnectionInfo } from '../connectors/request.ts';
+import { ConnectionInfo, ConnectorRequest } from '../connectors/request.ts';
 import { PlannedPullRequest, RenderedEffect, SourceChange } from '../gitops/source.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
@@ -136,6 +136,8 @@ export const AwsStep = StepBase.extend({
   arn: z.string(),
   uid: z.string().optional(),
   change: AwsChange,
+  /** The present values that the action `repeats` in its request. Only a user's command takes them from here. */
+  present: z.record(z.string(), Json).optional(),
   /** What follows from the change, such as the images and roles of a task definition. `before` is the present value. */
   details: z.array(FieldDiff).optional(),
 });
@@ -160,6 +162,9 @@ export const RunbookPlanStep = StepBase.extend({
   preview: z.string(),
   connection: ConnectionInfo.optional(),
   rollbackConnection: ConnectionInfo.optional(),
+  /** The redacted requests, for a user's command. Absent if they, or the step's condition, need the output of a step. */
+  request: ConnectorRequest.optional(),
+  rollbackRequest: ConnectorRequest.optional(),
 });
 export type RunbookPlanStep = z.infer<typeof RunbookPlanStep>;
 

@@ -1,4 +1,3 @@
-import { join } from 'shlex';
 import type * as z from 'zod';
 import type { FieldPath } from '../../contracts/changes/change.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
@@ -41,8 +40,6 @@ export type AwsStepDraft = Omit<AwsStep, 'source'>;
 export interface ActionDraft {
   title: string;
   solution: string;
-  /** The equivalent command, for display only. */
-  preview: string;
   writes: Write[];
   /** A clause for each part of a release that it cannot restore. */
   omitted?: string[];
@@ -98,7 +95,3 @@ export interface Action<P = unknown> {
 /** Lists the writes that an action may make for a kind of target. */
 export const listRules = ({ rules }: Action, targetKind: string): WriteRule[] =>
   rules.filter(({ target = targetKind }) => target === targetKind);
-
-/** Builds a kubectl command line that is safe to paste into a shell, quoting arguments where needed. */
-export const formatKubectl = (target: { namespace?: string | undefined }, ...args: string[]): string =>
-  join(['kubectl', ...(target.namespace === undefined ? [] : ['-n', target.namespace]), ...args]);

@@ -10,8 +10,6 @@ interface ContainerChange {
   change: DockerStep['change'];
   title: string;
   diff: string;
-  /** The equivalent command, for display only. */
-  command: string;
   undo?: string;
 }
 
@@ -32,7 +30,6 @@ const start = ({ name, status, startedAt }: ContainerState): ContainerChange => 
   change: { action: 'start', startedAt },
   title: `Start container ${name}`,
   diff: `-status: ${status}\n+status: running\n`,
-  command: `docker start ${name}`,
   undo: 'Stop the container.',
 });
 
@@ -40,7 +37,6 @@ const restart = ({ name, startedAt }: ContainerState): ContainerChange => ({
   change: { action: 'restart', startedAt },
   title: `Restart container ${name}`,
   diff: '',
-  command: `docker restart ${name}`,
 });
 
 const toDraft = ({ name, id }: ContainerState, change: ContainerChange): ContainerDraft => ({
@@ -60,7 +56,6 @@ function raiseMemory(container: ContainerState, guardrails: Guardrails): Contain
     change: { action: 'set-memory', before, after },
     title: `Set the memory limit of ${name} to ${to}`,
     diff: `-memory: ${from}\n+memory: ${to}\n`,
-    command: `docker update --memory ${after} ${name}`,
     undo: `Restore the limit of ${from}.`,
   };
   return {

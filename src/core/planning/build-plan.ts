@@ -174,7 +174,6 @@ function draftInputRequest(action: Action, call: SourcedCall, context: ActionCon
   return {
     title: pending && 'title' in pending ? pending.title : `${action.title} (${context.target.name})`,
     solution: 'Enter the missing value to get a diff and a dry run.',
-    preview: '',
     writes: [],
   };
 }
@@ -251,7 +250,6 @@ function assemblePlan(
       ...(addsConsumers(options.cluster, object, draft) && { hasBacklog: true }),
     },
     diff: draft.diff ?? draft.writes.map(renderDiff).join(''),
-    preview: draft.preview,
     ...(rollback !== undefined && { rollback }),
     blastRadius: draft.blastRadius ?? computeBlastRadius(draft.writes, options.cluster),
   };

@@ -44,7 +44,11 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
   const byStep = hasEdits ? all : all.map((item) => item && { ...item, changes: item.generated });
   const managed = byStep.filter((item) => item !== undefined).filter(({ changes }) => changes.length > 0);
   const inGit = managed.filter(({ manager }) => manager.isGitOps);
-  const adapted = plan.steps.map((step, index) => adaptStep(step, byStep[index], inGit));
+  const adapted = plan.steps.map((planned, index) => {
+    const item = byStep[index];
+    const step = adaptStep(planned, item, inGit);
+    return step.type === 'git.change' && item?.changes.length ? { ...step, patch: renderPatch(item) } : step;
+  });
   // Until an edit is rendered, a checksum is assumed to cover the configuration.
   const steps = assignRestarts(adapted, (step, index) => {
     const item = byStep[index];
@@ -62,7 +66,6 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
         .map(renderDiff)
         .join(''),
     }),
-    ...(inGit.length > 0 && { preview: inGit.map(renderPatch).join('---\n') }),
     ...(inGit.length > 0 &&
       plan.rollback !== undefined && {
         rollback: 'If the change does not help, you are asked whether to revert it in Git.',

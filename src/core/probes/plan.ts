@@ -78,7 +78,6 @@ export function buildContainerPlan(
     steps,
     verification: { type: 'probe', probes },
     diff: changes.map(({ diff }) => diff).join(''),
-    preview: changes.map(({ command }) => command).join('\n'),
     ...(rollback.length > 0 && { rollback: rollback.join(' ') }),
     blastRadius: { workloads: 1, replicas: 1, services: [fix.service, ...issue.affected.map(({ name }) => name)] },
   };

@@ -1,3 +1,4 @@
+import { getKubeContext } from '../../contracts/deployment/clusters.ts';
 import { dryRunSteps } from '../execution/dry-run.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
@@ -19,10 +20,12 @@ export const dryRunPlan = defineStep({
     const initial = (await loadRemediationContext(store, input)).proposal.value;
     if (initial.plan.inputs !== undefined) return { ok: false };
     const { dryRun, steps } = await dryRunSteps({ ports, proposal: initial, now });
+    const cluster = ports.inventory.clusters.find(({ id }) => id === initial.cluster);
+    const location = { context: cluster && getKubeContext(cluster), proposal: initial.id };
     const receipt = `${getStepIdempotencyKey('dry-run-plan', input)}#${initial.id}`;
     return commit<{ ok: boolean }>(store, { tenant, incident, receipt }, async () => {
       const { proposal } = await loadRemediationContext(store, input);
-      const plan = { ...proposal.value.plan, steps };
+      const plan = { ...proposal.value.plan, steps, location };
       const planHash = computePlanHash(plan);
       return {
         output: { ok: dryRun.ok },

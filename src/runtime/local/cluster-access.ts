@@ -79,6 +79,7 @@ export async function connectCluster(request: ConnectRequest) {
     id,
     kind: 'kubeconfig',
     path,
+    context: request.context,
     reader: 'reader',
     ...(grants.length > 0 && { dryRun: 'dry-run', executor: 'executor' }),
     namespaces,

@@ -5,10 +5,10 @@ import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts'
 import { serverLimits } from '../../adapters/kubernetes/connection.ts';
 import { createAddressProber } from '../../adapters/probes/network.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
+import { type ClusterConfig, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { attachSources } from '../../core/platform/access/evidence-sources/attach.ts';
-import type { Cluster, Clusters } from '../../core/platform/ports/cluster.ts';
+import type { Cluster, Clusters, InventoryCluster } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import type { LocalCluster } from './cluster-file.ts';
 
@@ -74,9 +74,10 @@ export function createLocalClusters(demo: DemoCluster | undefined, configs: read
 }
 
 /** Describes the clusters of a local server for its users. */
-export function describeClusters(hasDemo: boolean, configs: readonly ClusterConfig[]): ClusterInfo[] {
+export function describeClusters(hasDemo: boolean, configs: readonly ClusterConfig[]): InventoryCluster[] {
   const configured = configs.map((config) => ({
     id: config.id,
+    ...('context' in config && { context: config.context }),
     ...('namespaces' in config && { namespaces: config.namespaces }),
     identities: clusterIdentities.filter((identity) => config[identity] !== undefined),
   }));

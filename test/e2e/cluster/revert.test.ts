@@ -167,7 +167,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
   } as unknown as Plan;
   expect(checkDraftedSteps(plan, guardrails)).toEqual({ ok: true });
   expect(checkSafety({ plan, cluster }).refusals).toEqual([]);
-  expect(JSON.stringify([steps, draft.preview, draft.solution])).not.toContain(password);
+  expect(JSON.stringify([steps, draft.solution])).not.toContain(password);
 
   const diagnosis = JSON.parse(
     readFileSync(new URL('../../../layers/default-config/diagnosis.json', import.meta.url), 'utf8'),

@@ -237,7 +237,7 @@ describe.skipIf(nodeDirectory === undefined).concurrent('a bad commit under Argo
     const { repository, good, bad, mergeNext } = await releaseBadCommit(namespace, release);
     const { plan, code, incident } = await waitForRequest(namespace, 'plan_approval');
     expect(plan.solution).toContain(`${reverts} ${bad.slice(0, 7)}`);
-    expect(plan.solution + plan.preview).not.toMatch(/No pull request|checksum/);
+    expect(plan.solution).not.toMatch(/No pull request|checksum/);
     expect(plan.steps).toMatchObject([{ pullRequest: { repository: repository.url } }, ...steps]);
     expect(await repository.listPullRequests('all')).toEqual([]);
 

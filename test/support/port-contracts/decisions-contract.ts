@@ -147,7 +147,6 @@ const plan = (): Plan => ({
     },
   ],
   diff: '',
-  preview: '',
   sources: {},
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 });

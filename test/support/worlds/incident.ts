@@ -72,7 +72,6 @@ function buildPlan(world: World): Plan {
       ...(hasCrashes && fault.pattern === 'intermittent' && { longestGapSeconds: fault.pauseSeconds }),
     },
     diff: '',
-    preview: '',
     rollback: 'Change cart back',
     blastRadius: { workloads: 1, replicas: 1, services: [] },
   };

@@ -35,7 +35,6 @@ const plan: Plan = {
     reason: 'audit finding',
     commits: [{ sha: 'abc1234', author: 'Carol', subject: 'Switch the mode', url: '' }],
   },
-  preview: '',
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 };
 const context: PlanContext = {

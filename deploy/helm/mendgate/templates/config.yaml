@@ -25,6 +25,9 @@ data:
     clusters:
       - id: {{ quote .Values.cluster.name }}
         kind: in-cluster
+        {{- with .Values.cluster.context }}
+        context: {{ quote . }}
+        {{- end }}
         ca: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
         reader: /var/run/secrets/kubernetes.io/serviceaccount/token
         {{- if .Values.cluster.allow }}

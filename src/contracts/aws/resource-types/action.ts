@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { FieldDiff } from '../../changes/change.ts';
 import { isRecord, type Json } from '../../common/json.ts';
+import { hasPlaceholder } from '../../common/placeholders.ts';
 import type { AwsState } from '../state.ts';
 
 const GroupSize = z.strictObject({ desired: z.int().min(0), max: z.int().min(0) });
@@ -48,6 +49,9 @@ export interface ActionTarget {
   settings: Record<string, Json>;
 }
 
+/** What a request is built from. For a user's command, it has only the ARN and the values that the action `repeats`. */
+export type RequestTarget = Omit<ActionTarget, 'state'> & { state: Partial<AwsState> };
+
 /** A call of an AWS API. The adapter of the type sends it, and users see it as an AWS CLI command. */
 export interface AwsRequest {
   /** The name of the service in the AWS CLI. */
@@ -55,6 +59,33 @@ export interface AwsRequest {
   operation: string;
   input: object;
 }
+
+/** A call that a user's command makes before the request. `operation` can also be a waiter, such as `wait table-exists`. */
+export interface CommandCall extends AwsRequest {
+  /** Selects from the response with JMESPath or, where that cannot express it, with a `filter` of jq. */
+  query?: string;
+  filter?: string;
+  /** Names the output. If the action's request has a parameter of this name, the output becomes its value. */
+  saveAs?: string;
+  /** The parameters that take a saved output, with the name of each output. */
+  uses?: Record<string, string>;
+  /** The command stops unless the output is `true`, or equal to the saved one of this name. */
+  mustBe?: true | string;
+}
+
+/** Builds a call that stops a command unless all JMESPath conditions hold for its response. */
+export const check = (read: AwsRequest, ...conditions: string[]): CommandCall => ({
+  ...read,
+  query: conditions.join(' && '),
+  mustBe: true,
+});
+
+/** Formats a JMESPath literal. */
+export const toLiteral = (value: unknown = null): string => `\`${JSON.stringify(value).replaceAll('`', '\\u0060')}\``;
+
+/** Formats the JMESPath condition that a field has a value. Of a masked value, it can only say that there is one. */
+export const equals = (field: string, value: unknown = null): string =>
+  hasPlaceholder(value) ? `${field} != ${toLiteral(null)}` : `${field} == ${toLiteral(value)}`;
 
 /** One statement of an IAM policy. */
 export interface IamStatement {
@@ -75,7 +106,11 @@ export const allow = (actions: readonly string[], resources: string[]): IamState
 export interface AwsAction<C> {
   /** The IAM actions that it needs on the ARNs that the operator lists, or a function that builds its statements. */
   permissions: readonly string[] | ((arns: string[]) => IamStatement[]);
-  buildRequest(change: C, target: ActionTarget): AwsRequest;
+  buildRequest(change: C, target: RequestTarget): AwsRequest;
+  /** The settings and fields of the state that the request needs. A step stores them, so none may hold a secret. */
+  repeats?: readonly string[];
+  /** Lists the calls with which a user's command checks the values in `before`, and reads what a step cannot store. */
+  listCommandCalls(change: C, target: RequestTarget): CommandCall[];
   /** Says in a clause why the change must not be sent now. The executor asks just before it writes. */
   findObstacle?(change: C, target: ActionTarget): string | undefined;
   /** Divides the values to restore into changes. By default, they are the `fields` of one. */

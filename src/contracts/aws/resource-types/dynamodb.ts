@@ -1,5 +1,14 @@
 import type { FieldDiff } from '../../changes/change.ts';
-import { type ActionTarget, type AwsActions, convert, getElementName, request, toRecords } from './action.ts';
+import {
+  type ActionTarget,
+  type AwsActions,
+  check,
+  convert,
+  equals,
+  getElementName,
+  request,
+  toRecords,
+} from './action.ts';
 import { type AwsResourceType, findAutoscaler, type Setting } from './resource-type.ts';
 
 /** The actions on a table. */
@@ -8,8 +17,30 @@ export const tableActions = {
     permissions: ['dynamodb:UpdateTable'],
     buildRequest: ({ fields }, { name, settings }) =>
       request('dynamodb', 'UpdateTable', { TableName: name, ...toCapacity(fields, settings) }),
+    repeats: ['billingMode', 'readCapacity', 'writeCapacity', 'indexes'],
+    listCommandCalls: ({ fields }, { name, settings }) => [
+      check(request('dynamodb', 'DescribeTable', { TableName: name }), ...listConditions(fields, settings)),
+    ],
   },
 } satisfies AwsActions;
+
+/** Lists the conditions that a table has the capacities that the inverse request would write. */
+function listConditions(fields: readonly FieldDiff[], settings: ActionTarget['settings']): string[] {
+  const inverse = fields.map(({ path, before }) => ({ path, after: before }));
+  const { ProvisionedThroughput, OnDemandThroughput, GlobalSecondaryIndexUpdates = [] } = toCapacity(inverse, settings);
+  const compare = (path: string, units: Record<string, number | undefined> = {}) =>
+    Object.entries(units).flatMap(([name, value]) => {
+      if (value === undefined) return [];
+      return value === -1 ? `!(${path}.${name} > \`0\`)` : equals(`${path}.${name}`, value);
+    });
+  return [
+    ...compare('Table.ProvisionedThroughput', ProvisionedThroughput),
+    ...compare('Table.OnDemandThroughput', OnDemandThroughput),
+    ...GlobalSecondaryIndexUpdates.flatMap(({ Update: { IndexName, ProvisionedThroughput: units } }) =>
+      compare(`(Table.GlobalSecondaryIndexes[?${equals('IndexName', IndexName)}])[0].ProvisionedThroughput`, units),
+    ),
+  ];
+}
 
 const otherMode = 'the billing mode has changed';
 const capacity: Setting = {

@@ -1,4 +1,4 @@
-import { type ActionTarget, type AwsActions, convert, request } from './action.ts';
+import { type ActionTarget, type AwsActions, check, convert, equals, request } from './action.ts';
 import {
   type AwsResourceType,
   findAutoscaler,
@@ -48,6 +48,12 @@ export const groupActions = {
         DesiredCapacity: after.desired,
         MaxSize: after.max,
       }),
+    listCommandCalls: ({ before }, { name }) => [
+      check(
+        request('autoscaling', 'DescribeAutoScalingGroups', { AutoScalingGroupNames: [name] }),
+        equals('AutoScalingGroups[0].[DesiredCapacity, MaxSize]', [before.desired, before.max]),
+      ),
+    ],
   },
 } satisfies AwsActions;
 
@@ -63,6 +69,12 @@ export const nodeGroupActions = {
         nodegroupName: name,
         scalingConfig: { desiredSize: after.desired, maxSize: after.max },
       }),
+    listCommandCalls: ({ before }, { namespace, name }) => [
+      check(
+        request('eks', 'DescribeNodegroup', { clusterName: namespace, nodegroupName: name }),
+        equals('nodegroup.scalingConfig.[desiredSize, maxSize]', [before.desired, before.max]),
+      ),
+    ],
   },
 } satisfies AwsActions;
 

@@ -1,9 +1,21 @@
 import { awsKinds } from '../state.ts';
-import { type ActionTarget, type AwsActions, allow, request } from './action.ts';
+import {
+  type ActionTarget,
+  type AwsActions,
+  allow,
+  type CommandCall,
+  check,
+  equals,
+  type RequestTarget,
+  request,
+  toLiteral,
+} from './action.ts';
 import { type AwsResourceType, findAutoscaler, findExcess } from './resource-type.ts';
 
-const updateService = <I extends object>({ namespace, name }: ActionTarget, input: I) =>
+const updateService = <I extends object>({ namespace, name }: RequestTarget, input: I) =>
   request('ecs', 'UpdateService', { cluster: namespace, service: name, ...input });
+const describeService = ({ namespace, name }: RequestTarget) =>
+  request('ecs', 'DescribeServices', { cluster: namespace, services: name });
 const asService = (state: ActionTarget['state']) => (state.kind === awsKinds.service ? state : undefined);
 
 /** The fields that ECS adds when it registers a task definition, and that a copy must not have. */
@@ -19,6 +31,9 @@ export const registrationFields = [
   'taskDefinitionArn',
 ];
 
+/** The tag of a copy of a deregistered task definition. Its value is the `FAMILY:REVISION` of the original. */
+export const copyTag = 'mendgate:copy-of';
+
 /** The actions on a service. */
 export const serviceActions = {
   'ecs.redeploy': {
@@ -26,6 +41,12 @@ export const serviceActions = {
     valueName: 'deployment',
     readValue: (_, state) => asService(state)?.deployments[0]?.id,
     buildRequest: (_, target) => updateService(target, { forceNewDeployment: true }),
+    listCommandCalls: ({ before }, target) => [
+      check(
+        describeService(target),
+        equals(`(services[0].deployments[?${equals('status', 'PRIMARY')}].id)[0]`, before),
+      ),
+    ],
   },
   'ecs.scale': {
     permissions: ['ecs:UpdateService'],
@@ -34,12 +55,50 @@ export const serviceActions = {
     toChanges: (fields) =>
       fields.map(({ before, after }) => ({ action: 'ecs.scale', before: Number(before), after: Number(after) })),
     buildRequest: ({ after }, target) => updateService(target, { desiredCount: after }),
+    listCommandCalls: ({ before }, target) => [
+      check(describeService(target), equals('services[0].desiredCount', before)),
+    ],
   },
   'ecs.roll-back': {
     permissions: allowRollback,
     buildRequest: ({ fields }, target) => updateService(target, { taskDefinition: String(fields[0]?.after) }),
+    listCommandCalls({ fields: [field] }, target) {
+      const deregistered = target.state.kind === awsKinds.service ? target.state.deregistered : undefined;
+      const [before, after] = [String(field?.before), String(field?.after)];
+      if (before === deregistered) return checkCopy(before, target);
+      const isCurrent = `ends_with(services[0].taskDefinition, ${toLiteral(`/${before}`)})`;
+      return [check(describeService(target), isCurrent), ...(after === deregistered ? registerCopy(after) : [])];
+    },
   },
 } satisfies AwsActions;
+
+const describeDefinition = (taskDefinition?: string) =>
+  request('ecs', 'DescribeTaskDefinition', { taskDefinition, include: 'TAGS' });
+
+/** Checks that a service runs a copy of a task definition. */
+const checkCopy = (original: string, target: RequestTarget): CommandCall[] => [
+  { ...describeService(target), query: 'services[0].taskDefinition', saveAs: 'Current' },
+  {
+    ...check(describeDefinition(), equals(`(tags[?${equals('key', copyTag)}].value)[0]`, original)),
+    uses: { taskDefinition: 'Current' },
+  },
+];
+
+/** Registers a copy of a task definition. Only AWS may write tags with its own prefix. */
+function registerCopy(original: string): CommandCall[] {
+  const kept = `[.tags[]? | select(.key != "${copyTag}" and (.key | startswith("aws:") | not))]`;
+  const tags = `{tags: (${kept} + ${JSON.stringify([{ key: copyTag, value: original }])})}`;
+  const filter = `.taskDefinition + ${tags} | del(${registrationFields.map((field) => `.${field}`).join(', ')})`;
+  return [
+    { ...describeDefinition(original), filter, saveAs: 'Copy' },
+    {
+      ...request('ecs', 'RegisterTaskDefinition', {}),
+      uses: { CliInputJson: 'Copy' },
+      query: 'taskDefinition.taskDefinitionArn',
+      saveAs: 'taskDefinition',
+    },
+  ];
+}
 
 /** A copy of a deregistered task definition can be registered only in the families that the operator lists. */
 function allowRollback(arns: string[]) {

@@ -4,16 +4,20 @@ import {
   type ActionTarget,
   type AwsActions,
   allow,
+  type CommandCall,
+  check,
   convert,
+  equals,
   getElementName,
   isPublishing,
+  type RequestTarget,
   request,
   toRecords,
   toStrings,
 } from './action.ts';
 import type { AwsResourceType, Setting } from './resource-type.ts';
 
-const findAlias = (state: ActionTarget['state'], name: string | undefined) =>
+const findAlias = (state: RequestTarget['state'], name: string | undefined) =>
   state.kind === awsKinds.function ? state.aliases?.find((alias) => alias.name === name) : undefined;
 
 /** The description of a version that Mendgate publishes, up to the number of the deleted one. */
@@ -40,6 +44,12 @@ export const functionActions = {
         ...toConfiguration(fields, settings),
         RevisionId: state.kind === awsKinds.function ? state.revision : undefined,
       }),
+    listCommandCalls: ({ fields }, { name }) => [
+      awaitUpdate(name),
+      { ...readConfiguration(name), query: 'RevisionId', saveAs: 'RevisionId' },
+      check(readConfiguration(name), ...fields.map(isUnchanged)),
+      ...editVariables(fields, name),
+    ],
   },
   'lambda.restore-concurrency': {
     permissions: ['lambda:DeleteFunctionConcurrency', 'lambda:PutFunctionConcurrency'],
@@ -49,6 +59,12 @@ export const functionActions = {
         ? request('lambda', 'DeleteFunctionConcurrency', { FunctionName })
         : request('lambda', 'PutFunctionConcurrency', { FunctionName, ReservedConcurrentExecutions: Number(limit) });
     },
+    listCommandCalls: ({ fields }, { name: FunctionName }) => [
+      check(
+        request('lambda', 'GetFunctionConcurrency', { FunctionName }),
+        equals('ReservedConcurrentExecutions', fields[0]?.before),
+      ),
+    ],
   },
   'lambda.restore-event-source': {
     // The ARN of a mapping has only a random ID. It may invoke an alias of its function.
@@ -64,6 +80,9 @@ export const functionActions = {
         fields: group,
       })),
     buildRequest: ({ fields }) => request('lambda', 'UpdateEventSourceMapping', toMapping(fields)),
+    listCommandCalls: ({ fields }) => [
+      check(request('lambda', 'GetEventSourceMapping', { UUID: toMapping(fields).UUID }), ...fields.map(isUnchanged)),
+    ],
   },
   'lambda.roll-back-alias': {
     // Publishing gives no further access, because an alias can also be pointed at `$LATEST`.
@@ -91,12 +110,26 @@ export const functionActions = {
         FunctionVersion: change.after,
         RevisionId: findAlias(state, change.alias)?.revision,
       }),
-      publish: isPublishing(change) && {
-        FunctionName,
-        Description: copyDescription + change.after,
-        RevisionId: state.kind === awsKinds.function ? state.revision : undefined,
-      },
+      publish: isPublishing(change) && toPublication(change.after, { name: FunctionName, state }),
     }),
+    listCommandCalls(change, target) {
+      const read = request('lambda', 'GetAlias', { FunctionName: target.name, Name: change.alias });
+      const isWhole = '!(RoutingConfig.AdditionalVersionWeights)';
+      const revision = { ...read, query: 'RevisionId', saveAs: 'RevisionId' };
+      if (change.publish?.replaces !== change.before)
+        return [
+          revision,
+          check(read, equals('FunctionVersion', change.before), isWhole),
+          ...(change.publish ? publishCopy(change, change.publish.settings, target) : []),
+        ];
+      const isCopy = equals('Description', copyDescription + change.before);
+      return [
+        revision,
+        check(read, isWhole),
+        { ...read, query: 'FunctionVersion', saveAs: 'Current' },
+        { ...check(readConfiguration(target.name), isCopy), uses: { Qualifier: 'Current' } },
+      ];
+    },
   },
 } satisfies AwsActions;
 
@@ -235,3 +268,81 @@ const toMapping = (fields: readonly FieldDiff[]) => ({
     list ? { Filters: toStrings(list).map((Pattern) => ({ Pattern })) } : {},
   ),
 });
+
+const toPublication = (replaced: string, { name, state }: Pick<RequestTarget, 'name' | 'state'>) => ({
+  FunctionName: name,
+  Description: copyDescription + replaced,
+  RevisionId: state.kind === awsKinds.function ? state.revision : undefined,
+});
+
+/** Where a response has each setting of a version, and each field of an event source mapping, in JMESPath. */
+const queries: Record<string, string> = {
+  env: 'Environment.Variables',
+  handler: 'Handler',
+  runtime: 'Runtime',
+  layers: '(Layers[].Arn || `null`)',
+  timeout: 'Timeout',
+  memorySize: 'MemorySize',
+  ephemeralStorage: 'EphemeralStorage.Size',
+  code: 'CodeSha256',
+  role: 'Role',
+  subnets: 'sort(VpcConfig.SubnetIds || `[]`)',
+  securityGroups: 'sort(VpcConfig.SecurityGroupIds || `[]`)',
+  kmsKey: 'KMSKeyArn',
+  enabled: '(!starts_with(State, `"Disabl"`))',
+  batchSize: 'BatchSize',
+  batchingWindow: '(MaximumBatchingWindowInSeconds || `0`)',
+  maximumConcurrency: 'ScalingConfig.MaximumConcurrency',
+  filters: '(FilterCriteria.Filters[].Pattern || `null`)',
+};
+
+function isUnchanged(field: FieldDiff): string {
+  const { path, before } = field;
+  if (path[0] === 'env') return equals(`${queries.env}.${JSON.stringify(getElementName(field))}`, before);
+  return equals(queries[String(path.at(-1))] ?? '', before);
+}
+
+const readConfiguration = (FunctionName: string, Qualifier?: string) =>
+  request('lambda', 'GetFunctionConfiguration', { FunctionName, Qualifier });
+
+/** Lambda rejects an update while an earlier one is in progress. */
+const awaitUpdate = (FunctionName: string) => request('lambda', 'wait function-updated', { FunctionName });
+
+/** A step cannot store the other variables. If Lambda cannot decrypt them, the filter fails instead of dropping them. */
+function editVariables(fields: readonly FieldDiff[], name: string): CommandCall[] {
+  const edits = fields
+    .filter(({ path }) => path[0] === 'env')
+    .map((field) => {
+      const variable = `.Variables[${JSON.stringify(getElementName(field))}]`;
+      return field.after === undefined ? `del(${variable})` : `${variable} = ${JSON.stringify(String(field.after))}`;
+    });
+  const filter = ['.Environment', 'if .Error then error(.Error.Message) else . end', ...edits].join(' | ');
+  return edits.length === 0 ? [] : [{ ...readConfiguration(name), filter, saveAs: 'Environment' }];
+}
+
+/** Publishes `$LATEST`, unless it differs from the version that the alias serves in more than the restored settings. */
+function publishCopy(
+  { before, after }: { before: string; after: string },
+  restored: readonly string[],
+  target: RequestTarget,
+): CommandCall[] {
+  const { name } = target;
+  const others = Object.keys(inVersion).filter((key) => !restored.includes(key));
+  const compared = { query: `[${others.map((key) => queries[key]).join(', ')}]`, filter: '.' };
+  return [
+    awaitUpdate(name),
+    { ...readConfiguration(name), query: 'RevisionId', saveAs: 'Latest' },
+    { ...readConfiguration(name, before), ...compared, saveAs: 'Served' },
+    { ...readConfiguration(name), ...compared, mustBe: 'Served' },
+    {
+      ...request('lambda', 'PublishVersion', toPublication(after, target)),
+      uses: { RevisionId: 'Latest' },
+      query: 'Version',
+      saveAs: 'FunctionVersion',
+    },
+    {
+      ...request('lambda', 'wait published-version-active', { FunctionName: name }),
+      uses: { Qualifier: 'FunctionVersion' },
+    },
+  ];
+}

@@ -1,5 +1,5 @@
 import { awsKinds } from '../state.ts';
-import { type AwsActions, request } from './action.ts';
+import { type AwsActions, check, equals, request } from './action.ts';
 import type { AwsResourceType } from './resource-type.ts';
 
 const common = {
@@ -26,6 +26,14 @@ export const databaseActions = {
         Iops: state.kind === awsKinds.database ? state.provisionedIops : undefined,
         ApplyImmediately: true,
       }),
+    repeats: ['provisionedIops'],
+    listCommandCalls: ({ before }, { name }) => [
+      check(
+        request('rds', 'DescribeDBInstances', { DBInstanceIdentifier: name }),
+        equals('DBInstances[0].AllocatedStorage', before),
+        '!(DBInstances[0].PendingModifiedValues)',
+      ),
+    ],
   },
 } satisfies AwsActions;
 

@@ -1,6 +1,7 @@
 import type { FieldDiff } from '../../changes/change.ts';
+import { isRecord } from '../../common/json.ts';
 import { awsKinds } from '../state.ts';
-import { type AwsActions, request } from './action.ts';
+import { type AwsActions, type CommandCall, check, equals, type RequestTarget, request } from './action.ts';
 import type { AwsResourceType } from './resource-type.ts';
 
 const restoredBy = 'sqs.restore-settings';
@@ -11,15 +12,28 @@ const toAttribute = ({ path: [key], after }: FieldDiff): [string, string] => [
   JSON.stringify(after) ?? '',
 ];
 
+const getUrl = ({ state }: RequestTarget) => (state.kind === awsKinds.queue ? state.url : undefined);
+
+/** A redrive policy is JSON in a string, whose count can be a number or a string. */
+function checkAttribute(field: FieldDiff, target: RequestTarget): CommandCall {
+  const [name, value] = toAttribute({ path: field.path, after: field.before });
+  const read = request('sqs', 'GetQueueAttributes', { QueueUrl: getUrl(target), AttributeNames: name });
+  if (!isRecord(field.before)) return check(read, equals(`(Attributes.${name} || \`""\`)`, value));
+  const filter = `.Attributes.${name} | fromjson | .maxReceiveCount |= (. // 10 | tonumber) | . == ${value}`;
+  return { ...read, filter, mustBe: true };
+}
+
 /** The actions on a queue. */
 export const queueActions = {
   [restoredBy]: {
     permissions: ['sqs:SetQueueAttributes'],
-    buildRequest: ({ fields }, { state }) =>
+    buildRequest: ({ fields }, target) =>
       request('sqs', 'SetQueueAttributes', {
-        QueueUrl: state.kind === awsKinds.queue ? state.url : undefined,
+        QueueUrl: getUrl(target),
         Attributes: Object.fromEntries(fields.map(toAttribute)),
       }),
+    repeats: ['url'],
+    listCommandCalls: ({ fields }, target) => fields.map((field) => checkAttribute(field, target)),
   },
   'sqs.redrive': {
     // SQS moves the messages with the caller's permissions, so the source queues must be listed too.
@@ -31,6 +45,12 @@ export const queueActions = {
         : undefined,
     buildRequest: ({ messagesPerSecond }, { state }) =>
       request('sqs', 'StartMessageMoveTask', { SourceArn: state.arn, MaxNumberOfMessagesPerSecond: messagesPerSecond }),
+    listCommandCalls: ({ before }, { state }) => [
+      check(
+        request('sqs', 'ListMessageMoveTasks', { SourceArn: state.arn }),
+        equals('Results[0].StartedTimestamp', before === 'none' ? null : Date.parse(before)),
+      ),
+    ],
   },
 } satisfies AwsActions;
 

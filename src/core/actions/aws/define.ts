@@ -1,11 +1,13 @@
-import { type AwsActionId, type AwsChange, listChangedValues } from '../../../contracts/aws/changes.ts';
+import { type AwsActionId, type AwsChange, getAwsAction, listChangedValues } from '../../../contracts/aws/changes.ts';
 import { type AwsStateOf, type awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { copyAsJson, type Json } from '../../../contracts/common/json.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { type AwsView, findAwsView, isViewOf } from '../../evidence/aws/view.ts';
 import type { Action, ActionContext, ActionRefusal, AwsStepDraft } from '../action.ts';
-import { formatCommand, renderFields } from './preview.ts';
+import { renderFields } from './diff.ts';
+import { getStatus, listChangeReferences } from './references.ts';
 
 /** What an AWS action would do. */
 interface AwsDraft {
@@ -37,12 +39,10 @@ export function defineAwsAction<K extends keyof typeof awsKinds, P>(
       const draft = build(params, view, guardrails.aws);
       if ('refused' in draft) return draft;
       const { title, solution, change } = draft;
-      const preview = formatCommand(target, view, change);
       const drift = 'after' in change ? ' If infrastructure as code manages it, change it there too.' : '';
       return {
         title,
         solution: `${solution} The resource is in account ${target.account}, ${target.region}.${drift}`,
-        preview,
         diff: renderFields(target, listChangedValues(change)),
         blastRadius: { workloads: 1, replicas: countReplicas(change, view), services: [target.name] },
         verification: { type: 'aws' },
@@ -59,22 +59,35 @@ export const refuseUnread = (target: Resource, { aws }: ActionContext['cluster']
 });
 
 /** Builds the step that makes a change to the resource of a view. A user runs it unless its action is enabled. */
-export const toAwsStep = (
+export function toAwsStep(
   ref: Resource,
-  { state: { arn, uid }, evidence }: AwsView,
+  view: AwsView,
   change: AwsChange,
   fields: Pick<AwsStep, 'title' | 'effect' | 'idempotent' | 'confirmRollback'>,
-): AwsStepDraft => ({
-  type: 'aws.change',
-  ...fields,
-  ...(!evidence.enabledActions.includes(change.action) && {
-    byUser: { reason: `the action ${change.action} is not enabled` },
-  }),
-  ref,
-  arn,
-  ...(uid !== undefined && { uid }),
-  change,
-});
+): AwsStepDraft {
+  const { arn, uid } = view.state;
+  const present = readPresentValues(ref, view, change);
+  return {
+    type: 'aws.change',
+    ...fields,
+    ...(!view.evidence.enabledActions.includes(change.action) && {
+      byUser: { reason: `the action ${change.action} is not enabled` },
+    }),
+    ref,
+    arn,
+    ...(uid !== undefined && { uid }),
+    change,
+    ...(Object.keys(present).length > 0 && { present }),
+  };
+}
+
+/** Returns what a user's command needs besides the change. Mendgate itself reads it again before it writes. */
+function readPresentValues({ kind }: Resource, view: AwsView, change: AwsChange): Record<string, Json> {
+  const { repeats = [] } = getAwsAction(change.action);
+  const repeated = Object.entries({ ...view.state, ...view.settings }).filter(([name]) => repeats.includes(name));
+  const inactive = listChangeReferences(kind, change).find((item) => getStatus(view, item) === 'inactive');
+  return copyAsJson({ ...Object.fromEntries(repeated), deregistered: inactive?.name }) as Record<string, Json>;
+}
 
 /** Counts the tasks or instances after the change. */
 export function countReplicas(change: AwsChange, { state }: AwsView): number {

@@ -18,14 +18,13 @@ import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { describeUndo, formatReleaseTitle } from '../changes/revert.ts';
 import { countReplicas, refuseUnread, toAwsStep } from './define.ts';
-import { formatCommand, renderFields } from './preview.ts';
+import { renderFields } from './diff.ts';
 import { describeRedeploy, formatReference, getStatus, listChangeReferences } from './references.ts';
 import { planRepublication, type Republication } from './republish.ts';
 
 /** What undoing a change does to one resource. */
 interface Restore {
   steps: AwsStepDraft[];
-  commands: string[];
   diff: string;
   omitted: Omission[];
   /** A sentence for each copy that it makes. */
@@ -40,7 +39,7 @@ interface Omission {
 }
 
 /** Returns a restore that changes nothing. */
-const omit = (omitted: Omission[]): Restore => ({ steps: [], commands: [], diff: '', omitted, notes: [], replicas: 0 });
+const omit = (omitted: Omission[]): Restore => ({ steps: [], diff: '', omitted, notes: [], replicas: 0 });
 
 const toOmission = (object: Resource, { path }: FieldDiff, reason: string): Omission => ({
   path,
@@ -111,7 +110,6 @@ function combineRestores(
   return {
     title: formatTitle(steps, changed),
     solution: sentences.join(' '),
-    preview: formatCommands(restores),
     diff: restores.map(({ diff }) => diff).join(''),
     ...(omitted.length > 0 && { omitted, omittedPaths: restores[0]?.omitted.map(({ path }) => path) ?? [] }),
     blastRadius: {
@@ -139,9 +137,6 @@ function listWarnings(steps: readonly AwsStepDraft[], stack: string | undefined)
   if (!steps.some(({ effect }) => effect === 'irreversible')) return [drift];
   return ['A present value is masked, so Mendgate cannot write it again: save it before you approve.', drift];
 }
-
-const formatCommands = (restores: readonly Restore[]): string =>
-  restores.flatMap(({ commands }) => commands).join(' && ');
 
 /** Drafts the restore of one resource. Each step narrows the changed fields down to those that may be written now. */
 function draftPart(
@@ -180,7 +175,7 @@ interface RestoreBasis {
   republication: Republication | undefined;
 }
 
-/** Turns the changes to a resource into steps, and into the commands, diff and notes that the approver sees. */
+/** Turns the changes to a resource into steps, and into the diff and notes that the approver sees. */
 function toRestore(basis: RestoreBasis, changes: readonly AwsChange[], omitted: Omission[]): Restore {
   const { object, view, fields, allowed, republication } = basis;
   // A republication moves the alias to a new version, and not to the earlier value in `allowed`.
@@ -190,7 +185,6 @@ function toRestore(basis: RestoreBasis, changes: readonly AwsChange[], omitted: 
     .filter((reference) => getStatus(view, reference) === 'inactive');
   return {
     steps: changes.map((change) => toStep(basis, change)),
-    commands: changes.map((change) => formatCommand(object, view, change)),
     diff: renderFields(object, [...shown, ...listDetails(object, allowed, fields)]),
     omitted,
     notes: [...(republication ? [republication.note] : []), ...deregistered.map(describeCopy)],

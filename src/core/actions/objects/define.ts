@@ -1,25 +1,13 @@
-import { quote } from 'shlex';
 import * as z from 'zod';
-import type { PatchOp } from '../../../contracts/common/json.ts';
 import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import type { FieldChange } from '../../../contracts/remediation/step.ts';
 import { isBuiltInKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { createListParser } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { isJsonEqual } from '../../platform/common/json.ts';
-import { maskJson, setsMaskedValue } from '../../platform/common/masking.ts';
 import { hasPlaceholder, redactJson } from '../../platform/common/redaction.ts';
-import {
-  type Action,
-  type ActionContext,
-  type ActionDraft,
-  type ActionRefusal,
-  formatKubectl,
-  type Write,
-} from '../action.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { editObject, findTarget } from '../edit.ts';
 
 /** The name of a Kubernetes object. */
@@ -105,11 +93,11 @@ export function readObject<T>(
   return found?.is === 'found' ? createListParser(schema)([found.object]).valid[0] : undefined;
 }
 
-/** Adds the equivalent commands to a list of writes. Refuses if the writes change nothing. */
+/** Drafts the writes that change something. Refuses if there are none. */
 export function toDraft(summary: ChangeSummary, all: readonly Write[]): ActionDraft | ActionRefusal {
   const writes = all.filter((write) => write.verb !== 'patch' || write.changes.length > 0);
   if (writes.length === 0) return { refused: 'the change has already been made' };
-  return { ...summary, writes, preview: writes.flatMap(splitEviction).map(formatWrite).join('\n') };
+  return { ...summary, writes };
 }
 
 /** Drafts the creation of an object, unless it exists. */
@@ -127,47 +115,6 @@ export function draftCreation(
 /** Returns one write per evicted pod. Other writes are unchanged. */
 export const splitEviction = (write: Write): Write[] =>
   write.verb === 'evict' && write.pods ? write.pods.map((object) => ({ verb: 'evict', object })) : [write];
-
-/** Formats a write as a kubectl command. Values that may be secret are left out. */
-export function formatWrite(write: Write): string {
-  const { kind, metadata } = write.object;
-  const { namespace, name } = metadata;
-  const pipe = (body: object, ...args: string[]) =>
-    `printf %s ${quote(JSON.stringify(body))} | ${formatKubectl(metadata, 'create', ...args, '-f', '-')}`;
-  switch (write.verb) {
-    case 'create':
-      return isJsonEqual(maskJson(write.object), write.object)
-        ? pipe(write.object)
-        : formatKubectl(metadata, 'create', '-f', `${name}.yaml`);
-    case 'evict':
-      return pipe(
-        { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } },
-        '--raw',
-        `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
-      );
-    case 'delete':
-      return formatKubectl(metadata, 'delete', kind.toLowerCase(), name);
-    case 'patch':
-      // A command with masked values would write them if someone ran it.
-      if (write.changes.some((change) => setsMaskedValue(change) || hasPlaceholder(change.after ?? null)))
-        return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
-      return formatKubectl(
-        metadata,
-        'patch',
-        kind.toLowerCase(),
-        name,
-        '--type=json',
-        '-p',
-        JSON.stringify(write.changes.map(toPatchOp)),
-      );
-  }
-}
-
-/** Converts a change to an unguarded JSON Patch operation. */
-function toPatchOp({ path, before, after }: FieldChange): PatchOp {
-  if (after === undefined) return { op: 'remove', path };
-  return { op: before === undefined ? 'add' : 'replace', path, value: after };
-}
 
 /** Formats values as `key=value,key=value`. */
 export const formatPairs = (values: object): string =>

@@ -17,7 +17,7 @@ export const setImage = defineContainerAction({
     image: z.string().regex(/^[\w][\w.:/@+-]{0,1023}$/, 'must be an image reference'),
     pullPolicy: z.enum(['IfNotPresent', 'Always']).optional(),
   }),
-  edit({ image, pullPolicy }, { target, template, container, ref }) {
+  edit({ image, pullPolicy }, { target, template, container }) {
     const sharing = listAllContainers(template).filter((other) => other.image === container.image);
     for (const other of sharing) Object.assign(other, { image }, pullPolicy && { imagePullPolicy: pullPolicy });
     if (pullPolicy !== undefined)
@@ -26,7 +26,6 @@ export const setImage = defineContainerAction({
     return {
       title: `Set the image of ${nameContainer(container, template, target)} to ${image}`,
       solution: `Set the image of ${names.length > 1 ? 'containers' : 'container'} ${names.join(', ')} to ${image}.`,
-      kubectl: ['set', 'image', ref, ...names.map((name) => `${name}=${image}`)],
     };
   },
 });
@@ -48,7 +47,7 @@ export const setEnv = defineContainerAction({
     value: SettingText,
     replace: SettingText.optional(),
   }),
-  edit({ name, value, replace }, { target, template, container, ref }) {
+  edit({ name, value, replace }, { target, template, container }) {
     const variable = container.env?.findLast((item) => item.name === name);
     const subject = `${name} of ${nameContainer(container, template, target)}`;
     if (variable?.valueFrom !== undefined) return { refused: `${subject} comes from another object: change it there` };
@@ -64,7 +63,6 @@ export const setEnv = defineContainerAction({
     else variable.value = value;
     return {
       title: `Set ${subject} to ${value}`,
-      kubectl: ['set', 'env', ref, '-c', container.name, `${name}=${value}`],
     };
   },
 });

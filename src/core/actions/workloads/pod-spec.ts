@@ -125,13 +125,12 @@ export const setPullSecret = defineTemplateAction({
 export const setServiceAccount = defineTemplateAction({
   id: 'workload.set-service-account',
   params: z.strictObject({ name: ObjectName }),
-  edit({ name }, { target, template, ref }) {
+  edit({ name }, { target, template }) {
     // The API server keeps the deprecated alias equal to the field.
     Object.assign(template.spec, { serviceAccountName: name, serviceAccount: name });
     return {
       title: `Run ${target.name} as ServiceAccount ${name}`,
       solution: `Run ${target.name} as ServiceAccount ${name}. Its pods get the permissions of that account.`,
-      kubectl: ['set', 'serviceaccount', ref, name],
     };
   },
 });

@@ -4,7 +4,6 @@ import { FieldChange } from '../../../contracts/remediation/step.ts';
 import type { Action } from '../action.ts';
 import { findTarget } from '../edit.ts';
 import { hasFieldValue } from '../patch.ts';
-import { formatPatchCommand } from './template-action.ts';
 import { templateKinds } from './workload.ts';
 
 /** Repeats a change that a human made to a workload. Only learning proposes it, so it is not in the catalog. */
@@ -25,7 +24,6 @@ export const repeatChange: Action<{ changes: FieldChange[] }> = {
     return {
       title: `Repeat the manual fix of ${target.name}`,
       solution: 'Make the change that a user made the last time. It may include unrelated edits, so check the diff.',
-      preview: formatPatchCommand(target, changes),
       writes: [{ verb: 'patch', object: found.object, changes }],
     };
   },

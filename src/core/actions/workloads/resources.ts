@@ -34,7 +34,7 @@ type ContainerResources = z.infer<typeof ContainerResources>;
 export const setResources = defineContainerAction({
   id: 'workload.set-resources',
   params: ContainerResources.extend({ others: z.array(ContainerResources).max(20).optional() }),
-  edit({ others = [], ...params }, { target, template, workload, container, ref }) {
+  edit({ others = [], ...params }, { target, template, workload, container }) {
     for (const values of [params, ...others]) {
       const refusal = applyResources(template, values);
       if (refusal !== undefined) return refusal;
@@ -48,13 +48,9 @@ export const setResources = defineContainerAction({
     const before = getAmount(original, first);
     const direction = (getAmount(container, first) ?? 0n) > (before ?? 0n) ? 'Raise' : 'Lower';
     const getValue = ({ side, resource }: ResourceField) => container.resources?.[side]?.[resource];
-    const flags = [...Map.groupBy(changed, ({ side }) => side)].map(
-      ([side, fields]) => `--${side}=${fields.map((field) => `${field.resource}=${getValue(field)}`).join()}`,
-    );
     return {
       title: `${before === undefined ? 'Set' : direction} the ${describeField(first)} of ${nameContainer(container, template, target)} to ${getValue(first)}`,
       solution: `In container ${container.name}, set ${changed.map((field) => `the ${describeField(field)} to ${getValue(field)}`).join(' and ')}.`,
-      kubectl: ['set', 'resources', ref, '-c', container.name, ...flags],
     };
   },
 });

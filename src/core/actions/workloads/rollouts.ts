@@ -4,9 +4,9 @@ import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { type Action, type ActionContext, type ActionRefusal, formatKubectl } from '../action.ts';
+import type { Action, ActionContext, ActionRefusal } from '../action.ts';
 import { editObject, findTarget, listKnown } from '../edit.ts';
-import { defineTemplateAction, type EditDescription, formatPatchCommand, ObjectName } from './template-action.ts';
+import { defineTemplateAction, type EditDescription, ObjectName } from './template-action.ts';
 import { getRevisions } from './workload.ts';
 
 /** Restores the pod template of an earlier revision, like `kubectl rollout undo`. */
@@ -17,7 +17,7 @@ export const rollBackWorkload = defineTemplateAction({
     /** The ReplicaSet, ControllerRevision or Job that holds the template. */
     replicaSet: ObjectName,
   }),
-  edit({ revision: number, replicaSet }, { target, cluster, workload, template, ref }) {
+  edit({ revision: number, replicaSet }, { target, cluster, workload, template }) {
     const { current, earlier } = getRevisions(cluster, workload);
     const revision = [current, ...earlier].find((item) => item?.replicaSet === replicaSet);
     if (revision === undefined)
@@ -36,7 +36,6 @@ export const rollBackWorkload = defineTemplateAction({
     return {
       title: `Roll ${target.name} back to ${target.kind === 'CronJob' ? `the template of Job ${replicaSet}` : `revision ${number}`}`,
       solution: `Restore the pod template from ${replicaSet}.`,
-      kubectl: ['rollout', 'undo', ref, `--to-revision=${number}`],
     };
   },
 });
@@ -45,12 +44,12 @@ export const rollBackWorkload = defineTemplateAction({
 export const restartWorkload = defineTemplateAction({
   id: 'workload.restart',
   params: z.strictObject({}),
-  edit(_, { target, cluster, template, ref }) {
+  edit(_, { target, cluster, template }) {
     if (target.kind === 'CronJob')
       return { refused: 'a CronJob starts new pods for every run, so it cannot be restarted' };
     const annotations = { ...template.metadata?.annotations, 'kubectl.kubernetes.io/restartedAt': cluster.at };
     template.metadata = { ...template.metadata, annotations };
-    return { title: `Restart ${target.name}`, kubectl: ['rollout', 'restart', ref] };
+    return { title: `Restart ${target.name}` };
   },
 });
 
@@ -58,7 +57,7 @@ interface SpecAction<P> extends Pick<Action<P>, 'params' | 'reads'> {
   id: RecommendedActionId;
   kinds: readonly Kind[];
   /** Returns the fields of `spec` to replace. An undefined value removes the field. */
-  edit(params: P, context: ActionContext & { ref: string }): (EditDescription & { spec: object }) | ActionRefusal;
+  edit(params: P, context: ActionContext): (EditDescription & { spec: object }) | ActionRefusal;
 }
 
 function defineSpecAction<P>({ kinds, edit, ...action }: SpecAction<P>): Action<P> {
@@ -73,17 +72,13 @@ function defineSpecAction<P>({ kinds, edit, ...action }: SpecAction<P>): Action<
         return { refused: `${action.id} does not support a ${target.kind}` };
       const found = findTarget(context);
       if ('refused' in found) return found;
-      const result = edit(params, { ...context, ref: `${target.kind.toLowerCase()}/${target.name}` });
+      const result = edit(params, context);
       if ('refused' in result) return result;
-      const { title, solution = `${title}.`, kubectl, spec } = result;
+      const { title, solution = `${title}.`, spec } = result;
       const write = editObject(found.object, (draft) => {
         draft.spec = { ...asRecord(draft.spec), ...spec };
       });
-      const preview =
-        kubectl && target.kind !== 'Rollout'
-          ? formatKubectl(target, ...kubectl)
-          : formatPatchCommand(target, write.changes);
-      return { title, solution, preview, writes: [write] };
+      return { title, solution, writes: [write] };
     },
   };
 }
@@ -94,9 +89,8 @@ export const scaleWorkload = defineSpecAction({
   kinds: ['Deployment', 'StatefulSet', 'Rollout'],
   reads: [],
   params: z.strictObject({ replicas: z.int().min(0).max(1000) }),
-  edit: ({ replicas }, { target, ref }) => ({
+  edit: ({ replicas }, { target }) => ({
     title: `Scale ${target.name} to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`,
-    kubectl: ['scale', ref, `--replicas=${replicas}`],
     spec: { replicas },
   }),
 });
@@ -114,9 +108,8 @@ export const resumeRollout = defineSpecAction({
   kinds: ['Deployment', 'Rollout'],
   reads: [],
   params: z.strictObject({}),
-  edit: (_, { target, ref }) => ({
+  edit: (_, { target }) => ({
     title: `Resume the rollout of ${target.name}`,
-    kubectl: ['rollout', 'resume', ref],
     spec: { paused: undefined },
   }),
 });

@@ -3,21 +3,12 @@ import { formatResource } from '../../../contracts/common/resource.ts';
 import { type RecommendedActionId, recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Container, KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import type { FieldChange } from '../../../contracts/remediation/step.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
-import { isLongRunning } from '../../evidence/cluster/workloads/kinds.ts';
 import { isOwner } from '../../evidence/cluster/workloads/ownership.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import {
-  type Action,
-  type ActionContext,
-  type ActionDraft,
-  type ActionRefusal,
-  formatKubectl,
-  type Write,
-} from '../action.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { diffFields, listKnown } from '../edit.ts';
 import {
   findWorkload,
@@ -31,19 +22,16 @@ import {
 /** The name of a Kubernetes object, container, volume or key. */
 export const ObjectName = z.string().regex(/^[\w.-]{1,253}$/, 'must be a Kubernetes name');
 
-/** The text for an edit. `kubectl` holds the arguments of a command that is easier to read than a patch. */
+/** The text for an edit. */
 export interface EditDescription {
   title: string;
   solution?: string;
-  kubectl?: string[];
 }
 
 /** An action's context with the workload, and the copy of its pod template to edit. */
 export interface EditContext extends ActionContext {
   workload: Workload;
   template: PodTemplate;
-  /** The workload as a kubectl argument, such as `deployment/cart`. */
-  ref: string;
 }
 
 interface TemplateAction<P, C> extends Pick<Action<P>, 'params'> {
@@ -105,42 +93,19 @@ function buildTemplateDraft(
   if ('refused' in workload) return workload;
   if (workload.normalized.spec.paused === true) return refusePaused(target);
   const template = structuredClone(workload.template);
-  const ref = `${target.kind.toLowerCase()}/${target.name}`;
-  const description = edit({ ...context, workload, template, ref });
+  const description = edit({ ...context, workload, template });
   if ('refused' in description) return description;
   const blockers = findRolloutBlockers(cluster, workload.object);
   if ('refused' in blockers) return blockers;
   const changes = diffFields(getTemplatePath(target.kind), workload.template, template);
-  // Only `kubectl patch` supports every kind.
-  const args = isLongRunning(target) ? description.kubectl : undefined;
   return {
     title: description.title,
     solution: [description.solution ?? `${description.title}.`, ...describeRollout(target.kind, blockers)].join(' '),
-    preview: [
-      args === undefined ? formatPatchCommand(target, changes) : formatKubectl(target, ...args),
-      ...blockers.map(({ kind, metadata }) => formatKubectl(target, 'delete', kind.toLowerCase(), metadata.name)),
-    ].join(' && '),
     writes: [
       { verb: 'patch', object: workload.object, changes, rollBackPods: keepsUnreadyPods(workload.object) },
       ...blockers.map((object): Write => ({ verb: 'delete', object })),
     ],
   };
-}
-
-/** Fields that can hold literal credentials, and the lists that contain them. */
-const sensitiveField = /["/](?:env|args|command|httpHeaders|annotations|csi|flexVolume)["/]/;
-
-/** Formats changes as a kubectl command. Live values are not redacted, so those that may be secret are left to the diff. */
-export function formatPatchCommand(target: Target, changes: readonly FieldChange[]): string {
-  const ref = `${target.kind.toLowerCase()}/${target.name}`;
-  const patch = JSON.stringify(
-    changes.map(({ path, after }) =>
-      after === undefined ? { op: 'remove', path } : { op: 'add', path, value: after },
-    ),
-  );
-  return sensitiveField.test(patch)
-    ? formatKubectl(target, 'edit', ref)
-    : formatKubectl(target, 'patch', ref, '--type=json', '-p', patch);
 }
 
 /** Whether a workload's controller leaves unready pods in place when their template changes. */

@@ -62,5 +62,4 @@ const escapeDescriptions = (plan: Plan): Plan => ({
   solution: escapeHiddenInLines(plan.solution),
   steps: plan.steps.map((step) => ({ ...step, title: escapeHiddenInLines(step.title) })),
   diff: escapeHiddenInLines(plan.diff),
-  preview: escapeHiddenInLines(plan.preview),
 });

@@ -70,7 +70,7 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
 
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
 function replaceChange(original: Plan, rebuilt: Plan): Plan {
-  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
+  const { title, solution, action, steps, diff, rollback, blastRadius, runbook } = rebuilt;
   const { finalSteps, warnings, toConfirm, notes } = rebuilt;
   const getSource = ([name, value]: [string, Json]) =>
     isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'human') : 'human';
@@ -91,7 +91,6 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
     steps,
     finalSteps,
     diff,
-    preview,
     rollback,
     blastRadius,
     runbook,

@@ -65,7 +65,6 @@ export function buildReportedPlan(records: Records, by: string, note: string): P
     ],
     verification: selectVerification(incident, findings),
     diff: '',
-    preview: '',
     blastRadius: { workloads: 0, replicas: 0, services: [] },
   };
 }

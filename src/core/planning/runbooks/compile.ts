@@ -14,7 +14,7 @@ import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts
 import { leaveToUser } from '../../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
-import { redactText } from '../../platform/common/redaction.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { resolveParameters } from './parameters.ts';
@@ -54,7 +54,6 @@ interface Context extends CompileOptions {
 /** What one step of a runbook adds to the plan. */
 interface Part {
   steps: PlanStep[];
-  preview: string;
   rollback?: string | undefined;
   action?: Plan;
 }
@@ -102,17 +101,15 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
   if (parts.length === 0) throw createRunbookError('the condition of every step is false');
   const checks = [];
   for (const check of definition.verification) {
-    const { connection, text } = await withName(check, bindCommand(check, context, true));
+    const { connection } = await withName(check, bindCommand(check, context, true));
     checks.push({ definition: check, connection });
-    parts.push({ steps: [], preview: `# Verify: ${check.name} (on ${connection.name})\n${text}` });
   }
   const finalSteps: FinalStep[] = [];
   for (const { key, after, label } of endings)
     for (const command of definition[key] ?? []) {
       const step = { ...command, name: `${label}: ${command.name}`, idempotent: false };
-      for (const { steps, preview } of await withName(step, compileStep(step, context))) {
+      for (const { steps } of await withName(step, compileStep(step, context))) {
         finalSteps.push(...steps.filter((item) => item.type === 'runbook.step').map((item) => ({ ...item, after })));
-        parts.push({ steps: [], preview });
       }
     }
   const actions = parts.flatMap(({ action }) => action ?? []);
@@ -139,7 +136,6 @@ async function compileStep(step: RunbookStep, context: Context): Promise<Part[]>
   return [
     {
       steps: [leaveToUser(buildPause(step.name, step, instruction, context), 'the runbook leaves it to a person')],
-      preview: `# Manual: ${normalizeLine(step.manual, 300)}`,
     },
   ];
 }
@@ -163,17 +159,16 @@ async function compileAction(id: string, step: RunbookStep, context: Context): P
   const params = renderObject(step.with ?? {}, resolve);
   const source = findStepSource(step, context.values);
   const action = await context.planAction({ id, params, source }, target);
-  const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.preview, context)] : [];
+  const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.diff, context)] : [];
   return {
     steps: [...pause, ...action.steps],
-    preview: `# ${step.name}\n${action.preview}`,
     rollback: action.rollback,
     action,
   };
 }
 
 async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnly: boolean): Promise<Part> {
-  const { connection, text, isReadOnly } = await bindCommand(step, context, mustBeReadOnly);
+  const { connection, request, text, isReadOnly } = await bindCommand(step, context, mustBeReadOnly);
   if (!isReadOnly && !step.checkpoint && isWrittenAsRead(step, connection, context))
     throw createRunbookError(
       `this command only reads as it is written, but not with its values: ${normalizeLine(text, 200)}. If that is intended, give the step a checkpoint`,
@@ -183,11 +178,6 @@ async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnl
   const effect = undo ? 'reversible' : effectWithoutRollback;
   // A cloud account or an API has many resources, and a fix of one must not lock the others.
   const isShared = connection.type === 'aws' || step.http !== undefined;
-  const notes = [
-    `on ${connection.name}: ${connection.address}`,
-    step.if && `if ${step.if.trim()}`,
-    step.checkpoint && 'checkpoint',
-  ];
   const timeouts = [step.waitSeconds, step.timeoutSeconds, step.rollback?.timeoutSeconds].filter(
     (seconds) => seconds !== undefined,
   );
@@ -205,9 +195,9 @@ async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnl
         preview: text,
         connection,
         rollbackConnection: undo?.connection,
+        ...(!readsSteps(step.if ?? '') && { request, rollbackRequest: undo?.request }),
       },
     ],
-    preview: `# ${step.name} (${notes.filter(Boolean).join('; ')})\n${text}${undo ? `\n# Rollback:\n${undo.text}` : ''}`,
     rollback: undo && `On ${undo.connection.name}: ${undo.text}`,
   };
 }
@@ -242,7 +232,8 @@ async function bindCommand(command: RunbookCommand, context: Context, mustBeRead
     const source = unknown[Number(digits) - firstSample];
     return source === undefined ? digits : `\${{ ${source} }}`;
   });
-  return { connection, isReadOnly, text: redactText(preview) };
+  const known = unknown.length === 0 ? redactJson(request) : undefined;
+  return { connection, request: known, isReadOnly, text: redactText(preview) };
 }
 
 /** Whoever requests a runbook, or approves it, can give parameters. The alert or the runbook determines the others. */
@@ -292,7 +283,6 @@ function assemblePlan(
     steps,
     verification: { type: 'runbook', checks: [] },
     diff: actions.map(({ diff }) => diff).join(''),
-    preview: parts.map(({ preview }) => preview).join('\n\n'),
     ...(rollbacks.length > 0 && { rollback: rollbacks.join('\n') }),
     blastRadius: {
       workloads: actions.reduce((sum, { blastRadius }) => sum + blastRadius.workloads, connections.size),

@@ -1,7 +1,9 @@
 // Masks what a workload's configuration and output may disclose, beyond the credentials that ./redaction.ts recognizes.
 // It also hides harmless values, so code that refuses credentials uses ./redaction.ts instead.
 
+import { stringify } from 'yaml';
 import { type Json, mapChildren, type PatchOp } from '../../../contracts/common/json.ts';
+import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
 import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
@@ -92,30 +94,27 @@ export const maskPersonalData = (text: string): string =>
 export const maskJson = <T>(value: T): T => createMasker(hide).json(value, '') as T;
 
 /** Masks the value at a JSON Pointer in an object with `secret:redacted`. The path says whether it is configuration. */
-function maskField(path: string, value: unknown): unknown {
+function maskField(path: string, value: unknown, replace: Replacer): unknown {
   const keys = path.split('/').slice(1);
   const nested = keys.reduceRight((inner, key) => (/^(?:\d+|-)$/.test(key) ? [inner] : { [key]: inner }), value);
-  const masked = createMasker(hide).json(nested, '');
+  const masked = createMasker(replace).json(nested, '');
   return keys.reduce((outer) => Object.values(outer as object)[0], masked);
 }
-
-/** Whether the new value of a field would be masked. */
-export const setsMaskedValue = ({ path, after }: { path: string; after?: Json | undefined }): boolean =>
-  maskField(path, after) !== after;
-
-/** Matches the path of an environment variable's value. Its name is not available, so the value is always hidden. */
-const envValuePath = /\/env\/\d+\/value$/;
 
 /** Redacts the steps and final steps of a plan for display. */
 export const redactPlan = (plan: Plan): Plan => ({
   ...plan,
-  steps: plan.steps.map(redactStep),
+  steps: plan.steps.map((step) => redactStep(step, plan.diff)),
   ...(plan.finalSteps && { finalSteps: redactJson(plan.finalSteps) }),
 });
 
-/** Returns a redacted copy of a step for display. Execution and the plan hash use the original. */
-export function redactStep(step: PlanStep): PlanStep {
-  if (step.type === 'kubernetes.patch') return redactPatchStep(step);
+/**
+ * Returns a redacted copy of a step for display. Execution and the plan hash use the original.
+ *
+ * @param diff - The diff of the plan. It was masked with the whole object at hand, which a patch does not have.
+ */
+export function redactStep(step: PlanStep, diff = ''): PlanStep {
+  if (step.type === 'kubernetes.patch') return redactPatchStep(step, diff);
   if (step.type === 'kubernetes.create') return maskJson(step);
   if (step.type !== 'git.change') return redactJson(step);
   // `equivalent` shows the values.
@@ -123,8 +122,8 @@ export function redactStep(step: PlanStep): PlanStep {
   const { pullRequest, equivalent, restart } = step;
   return {
     ...step,
-    equivalent: equivalent.type === 'kubernetes.patch' ? redactPatchStep(equivalent) : maskJson(equivalent),
-    ...(restart && { restart: redactPatchStep(restart) }),
+    equivalent: equivalent.type === 'kubernetes.patch' ? redactPatchStep(equivalent, diff) : maskJson(equivalent),
+    ...(restart && { restart: redactPatchStep(restart, diff) }),
     changes: omitValues(step.changes),
     ...(pullRequest && {
       pullRequest: {
@@ -137,7 +136,32 @@ export function redactStep(step: PlanStep): PlanStep {
   };
 }
 
-function redactPatchStep(step: PatchStep): PatchStep {
+/** Equal secrets get equal placeholders, so that a command can read those that it does not change from the object. */
+function redactPatchStep(step: PatchStep, diff: string): PatchStep {
+  const numbers = new Map<string, number>();
+  const replace: Replacer = (secret) => {
+    if (!numbers.has(secret)) numbers.set(secret, numbers.size + 1);
+    return `<secret-${numbers.get(secret)}>`;
+  };
+  // The first of a container's `args` can be the value of a flag in its `command`.
+  const hideFirstArgument = (word: Json): Json =>
+    typeof word === 'string' && !/^-|\n/.test(word) && !hasPlaceholder(word) && !isListedIn(diff, word)
+      ? replace(word)
+      : word;
+
+  function redactField(path: string, value: Json): Json {
+    if (typeof value === 'string' && /\/env\/\d+\/value$/.test(path)) {
+      const test = step.patch.find((op) => op.op === 'test' && op.path === path.replace(/value$/, 'name'));
+      if (test?.op !== 'test') return replace(value);
+      return (createMasker(replace).json({ name: test.value, value }, 'env') as { value: string }).value;
+    }
+    const masked = maskField(path, value, replace) as Json;
+    if (path.endsWith('/args/0')) return hideFirstArgument(masked);
+    if (!path.endsWith('/args') || !Array.isArray(masked)) return masked;
+    return masked.map((word, index) => (index === 0 ? hideFirstArgument(word) : word));
+  }
+
+  const redactOp = (op: PatchOp): PatchOp => ('value' in op ? { ...op, value: redactField(op.path, op.value) } : op);
   return {
     ...step,
     changes: step.changes.map(({ path, before, after }) => ({
@@ -145,20 +169,13 @@ function redactPatchStep(step: PatchStep): PatchStep {
       ...(before !== undefined && { before: redactField(path, before) }),
       ...(after !== undefined && { after: redactField(path, after) }),
     })),
-    patch: step.patch.map(redactPatchOp),
-    inverse: step.inverse.map(redactPatchOp),
+    patch: step.patch.map(redactOp),
+    inverse: step.inverse.map(redactOp),
   };
 }
 
-const redactPatchOp = (op: PatchOp): PatchOp => ('value' in op ? { ...op, value: redactField(op.path, op.value) } : op);
-
-function redactField(path: string, value: Json): Json {
-  if (typeof value === 'string' && envValuePath.test(path)) return hide(value);
-  const masked = maskField(path, value) as Json;
-  if (path.endsWith('/args/0')) return hideFirstArgument(masked);
-  if (!path.endsWith('/args') || !Array.isArray(masked)) return masked;
-  return masked.map((word, index) => (index === 0 ? hideFirstArgument(word) : word));
+/** Whether a diff of YAML shows a text as an item of a list. YAML can fold a long text into several lines. */
+function isListedIn(diff: string, text: string): boolean {
+  const unfold = (yaml: string) => ` ${yaml} `.replace(/\s+/g, ' ');
+  return unfold(diff.replace(/^[-+]/gm, '')).includes(unfold(stringify([text])));
 }
-
-/** The first of a container's `args` can be the value of a flag in its `command`, which a patch does not have. */
-const hideFirstArgument = (word: Json): Json => (typeof word === 'string' && !word.startsWith('-') ? hide(word) : word);

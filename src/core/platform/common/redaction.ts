@@ -1,5 +1,7 @@
 // The entry points of redaction. The rules are in ./secrets.
+
 import { mapChildren } from '../../../contracts/common/json.ts';
+import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
 import { mergeSpans, replaceSpans } from '../../../contracts/common/spans.ts';
 import { blankIgnoredText, findSecrets } from './secrets/find-secrets.ts';
 import {
@@ -189,11 +191,7 @@ function findReplacement(original: unknown, redacted: unknown): (string | number
   return undefined;
 }
 
-/** Whether a JSON value contains a placeholder. An image such as `vault-secret:3fa91c07` is not one. */
-export const hasPlaceholder = (value: unknown): boolean =>
-  /(?:(?<![\w-])|(?<=\\[nrt]|[\s"]-p))secret:(?:[\da-f]{8}|redacted)(?![A-Za-z\d])|<secret-\d+>/.test(
-    JSON.stringify(value),
-  );
+export { hasPlaceholder };
 
 /** Whether a value is a name/value pair, such as an environment variable or a probe header. */
 export const isVariable = (value: unknown): value is { name: string; value: string } =>

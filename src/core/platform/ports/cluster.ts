@@ -8,7 +8,7 @@ import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
 import type { AddressProber } from './probes.ts';
 
 /** A connected cluster. */
-export type InventoryCluster = ClusterInfo & { eks?: EksIdentity };
+export type InventoryCluster = ClusterInfo & { context?: string | undefined; eks?: EksIdentity };
 
 /** What the deployment is configured with. It has no credentials. */
 export interface Inventory {

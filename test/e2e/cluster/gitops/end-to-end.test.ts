@@ -1,4 +1,5 @@
 // Git, Helm, Kustomize and the control plane are real. The test plays Argo CD and Flux: it renders `main` and applies it.
+
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { parse, stringify } from 'yaml';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import { type GitOpsKind, gitOpsKinds } from '../../../../src/contracts/gitops/source.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
 import {
@@ -290,7 +292,7 @@ describe.concurrent('GitOps', () => {
     await approve(request);
     await waitForEmail(request.incident, 'commit the patch of');
     host.commit({
-      'app/fix.yaml': request.plan.preview,
+      'app/fix.yaml': request.plan.steps.flatMap((step) => getPatchToCommit(step) ?? []).join('---\n'),
       'app/kustomization.yaml': 'resources: [../base]\npatches: [{path: fix.yaml}]',
     });
     await sync();

@@ -164,7 +164,6 @@ test.each([
   const request = await server.nextRequest();
   const read = async () => IncidentDetails.parse(await server.call('GET', `incidents/${request.incident}`));
   const [{ plan } = expect.unreachable()] = (await read()).proposals;
-  expect(plan.preview).toMatch(/# Verify: .*# After recovery: Close the ticket.*# After escalation: /s);
   expect(computePlanHash({ ...plan, finalSteps: undefined })).not.toBe(request.planHash);
   await server.answer(request, event === 'is rejected' ? 'rejected' : 'approved');
   if (event.startsWith('is replaced')) {

@@ -22,7 +22,6 @@ const plan: Plan = {
   steps: [],
   verification: { type: 'kubernetes' },
   diff: '',
-  preview: '',
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 };
 

@@ -219,7 +219,6 @@ describe('the update of a stack', () => {
       },
     ]);
     expect(plan.diff).toContain('+aliases[live].version: (new)');
-    expect(plan.preview).toMatch(/update-alias .* --function-version "\$\(aws lambda publish-version/);
     expect(plan.solution).toMatch(/Version 2 is deleted.*does not update stack Shop/);
     expect(plan.notes).toBeUndefined();
     const { text, html } = renderDecision(describeDecision({ plan }, 'mailbox'));
@@ -256,7 +255,6 @@ describe('the update of a stack', () => {
       undo(service({ deregistered: 'web:39' }), release(39, 'a'), release(41, 'b'), undefined, stack),
     );
     expect(plan.solution).toContain('task definition web:39 is deregistered');
-    expect(plan.preview).toMatch(/--task-definition "\$\(aws ecs register-task-definition/);
     expect(plan.reverses).toMatchObject(stack);
   });
 

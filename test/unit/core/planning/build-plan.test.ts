@@ -1,12 +1,13 @@
 import { applyPatch } from 'rfc6902';
 import { describe, expect, test } from 'vitest';
+import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import type { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { type ActionCall, Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { PatchStep } from '../../../../src/contracts/remediation/step.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
-import { redactStep } from '../../../../src/core/platform/common/masking.ts';
+import { redactPlan } from '../../../../src/core/platform/common/masking.ts';
 import { hasPlaceholder } from '../../../../src/core/platform/common/redaction.ts';
 import {
   app,
@@ -85,7 +86,6 @@ describe('buildPlan', () => {
       confidence: 0.85,
       pattern: 'pod.memory-limit-exceeded',
       action: { id: 'workload.set-resources', params: { container: 'app', memoryLimit: '128Mi' }, risk: 'medium' },
-      preview: 'kubectl -n shop set resources deployment/cart -c app --limits=memory=128Mi',
       blastRadius: { workloads: 1, replicas: 3, services: ['cart'] },
       preconditions: [
         {
@@ -133,7 +133,7 @@ describe('buildPlan', () => {
     }
   });
 
-  test('names every changed container and probe in the solution and preview', () => {
+  test('names every changed container in the solution', () => {
     const image = 'registry.example/cart:1';
     const sharedImageTemplate = (sharedImage: string) =>
       podTemplate(app({ image: sharedImage }), { initContainers: [{ name: 'migrate', image: sharedImage }] });
@@ -143,19 +143,13 @@ describe('buildPlan', () => {
     ];
     expect(expectPlan(imageNotFound({ lastGoodImage: image }), { objects })).toMatchObject({
       solution: `Set the image of containers app, migrate to ${image}.`,
-      preview: `kubectl -n shop set image deployment/cart app=${image} migrate=${image}`,
     });
-    const plan = expectPlan(wrongPort(), {
-      objects: [deployment(podTemplate(app({ livenessProbe: { tcpSocket: { port: 8081 } } })))],
-    });
-    expect(plan.preview).toMatch(/readinessProbe.httpGet.port.*livenessProbe.tcpSocket.port/);
   });
 
   test('mentions a request that is raised with the limit', () => {
     const resources = { limits: { memory: '64Mi' }, requests: { memory: '64Mi' } };
     const plan = expectPlan(outOfMemory(), { objects: [deployment(podTemplate(app({ resources })))] });
     expect(plan.solution).toContain('the memory request to 128Mi');
-    expect(plan.preview).toContain('--limits=memory=128Mi --requests=memory=128Mi');
   });
 
   test('shows an added secret variable in the diff without its value', () => {
@@ -196,7 +190,7 @@ describe('buildPlan', () => {
     });
     expect(JSON.stringify(plan.steps)).toContain('C0pperKettle');
     expect(hasPlaceholder(plan.steps)).toBe(false);
-    expect(JSON.stringify({ ...plan, steps: plan.steps.map(redactStep) })).not.toMatch(/Amb3r|C0pper/);
+    expect(JSON.stringify(redactPlan(plan))).not.toMatch(/Amb3r|C0pper/);
     expect(plan.diff).toMatch(/-\s+- secret:00000001\n\+\s+- secret:00000002/);
   });
 
@@ -222,7 +216,9 @@ describe('buildPlan', () => {
   ])('gives the patch to commit for a workload of %s', (manager, metadata) => {
     const plan = expectPlan(outOfMemory(), { objects: [deployment(undefined, metadata)] });
     expect(plan.steps).toMatchObject([{ type: 'git.change', manager, confirmRollback: true }]);
-    expect(plan.preview).toMatch(/^apiVersion: apps\/v1\nkind: Deployment\n.*- name: \w+\s+resources:.*memory: \d+Mi/s);
+    expect(plan.steps.map(getPatchToCommit).join()).toMatch(
+      /^apiVersion: apps\/v1\nkind: Deployment\n.*- name: \w+\s+resources:.*memory: \d+Mi/s,
+    );
   });
 
   test('allows a Helm-managed workload with a warning', () => {
@@ -290,17 +286,6 @@ describe('buildPlan', () => {
       risk: 'low',
     };
     expect(expectPlan(outOfMemory(), { action }).action.risk).toBe('medium');
-  });
-
-  test('shell-quotes cluster values in the preview', () => {
-    const action: ActionCall = {
-      id: 'workload.set-env',
-      params: { container: 'app', name: 'LEVEL', value: 'a; reboot' },
-      risk: 'low',
-    };
-    expect(expectPlan(missingVariable(), { action }).preview).toBe(
-      "kubectl -n shop set env deployment/cart -c app 'LEVEL=a; reboot'",
-    );
   });
 
   const raise = (memoryLimit: string): ActionCall => ({

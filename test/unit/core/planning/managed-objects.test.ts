@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import type { FieldPath } from '../../../../src/contracts/gitops/source.ts';
 import { Deployment, type KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
@@ -91,7 +92,7 @@ test.each<[string, Write[], object]>([
     { changes: [{ after: '1Gi' }] },
   ],
 ])('a user is not asked to commit %s', (_, writes, step) => {
-  const { steps, preview } = adapt(editConfig(argo), ...writes);
+  const { steps } = adapt(editConfig(argo), ...writes);
   expect(steps).toMatchObject([{ type: 'git.change', changes: [{ after: 'b' }] }, step]);
-  expect(preview).not.toMatch(/annotations|labels/);
+  expect(steps.map(getPatchToCommit).join()).not.toMatch(/annotations|labels/);
 });

@@ -1,3 +1,4 @@
+import { proposalAnnotation } from '../../../../contracts/changes/change.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
@@ -7,9 +8,6 @@ import { dryRunPod } from '../../../planning/dry-run.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepResult } from '../executor.ts';
 import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution, readObject } from './client.ts';
-
-/** Tells an object that a plan created from one of the same name that someone else did. */
-const proposalAnnotation = 'mendgate.io/proposal';
 
 /** Creates an object, and deletes it on rollback unless it has been edited. */
 export const createExecutor: Executor<CreateStep> = {

@@ -12,7 +12,7 @@ import type { PlanSource, Proposal } from '../../../../contracts/remediation/rem
 import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
-import { renderFields } from '../../../actions/aws/preview.ts';
+import { renderFields } from '../../../actions/aws/diff.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { editObject, findTarget } from '../../../actions/edit.ts';
 import { applyChanges, canRollBack, isPatchApplied } from '../../../actions/patch.ts';
@@ -108,7 +108,6 @@ function buildUndoPlan(
     steps,
     verification: { type: 'none' },
     diff: [...writes.map(renderDiff), ...others.map(({ diff }) => diff)].join(''),
-    preview: '',
     ...(steps.some(hasRollback) && {
       rollback: 'If a step fails, restore the values of the fix.',
     }),
