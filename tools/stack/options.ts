@@ -71,6 +71,8 @@ export function resolveOptions(options: ContextOptions) {
   Object.assign(context, overrides);
   if (models === undefined && isBedrock(context.llm)) context.llmModel ??= recordedModel;
   if (outages.includes('lambda')) Object.assign(context, allowDemoFunction(context));
+  // With `-c awsActions={}`, the deployment is read-only, and a user runs the fix.
+  if (overrides?.awsActions !== undefined) context.awsActions = overrides.awsActions;
 
   const ignored = Object.keys(file).filter((key) => omitted.includes(key));
   const notes = ignored.length > 0 ? [`Not used on the emulator: ${ignored.join(', ')}.`] : [];

@@ -59,6 +59,13 @@ export function assertDecidable(options: {
   now: string;
 }): void {
   const { approvalRequest, proposal, planHash, now } = options;
+  if (approvalRequest.withdrawnBecause !== undefined)
+    throw new MendgateError(
+      'Conflict',
+      `this request was withdrawn, because ${approvalRequest.withdrawnBecause}`,
+      `Run \`mendgate incidents show ${approvalRequest.incident}\` to see what to do now.`,
+      { approvalStatus: approvalRequest.status },
+    );
   if (approvalRequest.status !== 'pending' && approvalRequest.status !== 'info_needed')
     throw new MendgateError(
       'Conflict',

@@ -10,6 +10,7 @@ import { isSameObject } from './executors/kubernetes/client.ts';
 import { getExecutor } from './executors/registry.ts';
 
 const minWatchSeconds = 5;
+const looksPerBaseline = 12;
 /** A GitOps controller applies a commit only at its next sync. Any other change shows at once. */
 const arrivalSeconds = { git: 3600, direct: 60 };
 /** How long a user has to say "I ran it" after the alerts have resolved, if Mendgate cannot see what they ran. */
@@ -21,6 +22,10 @@ const reportSeconds = 900;
  */
 export const getWatchDelay = (since: Instant, now: Instant): number =>
   Math.max(minWatchSeconds, Math.ceil(secondsBetween(since, now) / 60));
+
+/** Whether to measure the baseline of a suggestion again. Measuring costs more than a look, so it is done less often. */
+export const isBaselineOld = (measuredAt: Instant, openedAt: Instant, now: Instant): boolean =>
+  secondsBetween(measuredAt, now) >= looksPerBaseline * getWatchDelay(openedAt, now);
 
 /**
  * Returns for how many seconds a suggestion stays open after its alerts have resolved. A user's fix may be what resolved

@@ -47,13 +47,15 @@ export function findDueStep(records: Records): DueStep | undefined {
   );
 }
 
-/** Lists the final steps of all plans of an incident, for either ending. */
+/** Lists the final steps that Mendgate runs for all plans of an incident, for either ending. */
 export function listFinalSteps({ proposals, operations }: Records) {
   return proposals.flatMap((proposal) => {
     const { steps, finalSteps = [] } = proposal.plan;
-    const own = finalSteps.map(({ after }, position) => {
+    const own = finalSteps.flatMap((step, position) => {
+      if (isUserStep(step)) return [];
       const index = steps.length + position;
-      return { after, index, record: operations.find((item) => item.proposal === proposal.id && item.step === index) };
+      const record = operations.find((item) => item.proposal === proposal.id && item.step === index);
+      return { after: step.after, index, record };
     });
     return own.map((step) => ({
       ...step,

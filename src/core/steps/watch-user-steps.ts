@@ -1,4 +1,4 @@
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
@@ -6,11 +6,19 @@ import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirma
 import { loadObjections } from '../approvals/objections.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
+import type { StepState } from '../execution/executors/executor.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { buildResult, getPollDelay } from '../execution/operations.ts';
-import { concludeUserSteps, listRequestedSteps, observeSteps, type UserStepResults } from '../execution/user-steps.ts';
+import {
+  concludeUserSteps,
+  isBaselineOld,
+  listRequestedSteps,
+  observeSteps,
+  type UserStepResults,
+} from '../execution/user-steps.ts';
 import { createCheckContext } from '../execution/verification/context.ts';
 import { startVerification } from '../execution/verification/measure.ts';
+import { settleSeconds } from '../execution/verification/schedule.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -35,7 +43,7 @@ const id = 'watch-user-steps';
  * - `continue`: a user has reported a change that does not show yet.
  * - `changed`: a suggestion is stale, and is planned again.
  */
-type Output = { verdict: 'wait' | 'execute' | 'roll_back' | 'changed' } | { verdict: 'continue'; waitSeconds: number };
+type Output = { verdict: 'wait' | 'execute' | 'roll_back' } | { verdict: 'continue' | 'changed'; waitSeconds: number };
 
 /**
  * Looks at the targets of the steps that a user is asked to run, with the reader's identity. It records the steps once
@@ -68,16 +76,19 @@ export const watchUserSteps = defineStep({
     if (!isOpen(request.value) && status !== 'done') return { verdict: 'wait' };
 
     const { alerts, resolvedAlerts = 0 } = initial.incident.value;
+    const states = await observeSteps(userSteps, { ports, proposal });
     const conclusion = concludeUserSteps({
       steps: listRequestedSteps(proposal.plan, userSteps),
-      states: await observeSteps(userSteps, { ports, proposal }),
+      states,
       report,
       hasResolved: request.value.kind === 'suggestion' && alerts > 0 && resolvedAlerts >= alerts,
       now,
     });
     if (conclusion === undefined && report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
     if (conclusion === undefined) {
+      if (request.value.kind !== 'suggestion') return { verdict: 'wait' };
       await updateObjections(ports, initial, request, now);
+      if (states.every(isWaiting)) await renewBaseline(ports, initial, { ...request.value, userSteps }, now);
       return { verdict: 'wait' };
     }
     return commit<Output>(store, scope, async () => {
@@ -94,16 +105,43 @@ export const watchUserSteps = defineStep({
 const answeredError = () =>
   new MendgateError('Contended', 'a user answered the request while its steps were checked', 'Check them again.');
 
-async function storeBaseline(ports: StepPorts<typeof id>, context: RemediationContext, now: Instant): Promise<void> {
+async function measureBaseline(ports: StepPorts<typeof id>, context: RemediationContext, now: Instant) {
   const proposal = context.proposal.value;
-  const { tenant, incident } = proposal;
-  const key = keys.verification(tenant, incident, proposal.id);
-  if (await ports.store.get(key)) return;
-  const settings = (await ports.settings.read(tenant, 'recovery')).value;
-  const baseline = await startVerification(createCheckContext(ports, proposal, now), context.incident.value, settings);
-  // If a concurrent attempt finished first, its baseline stays.
-  await ports.store.write([createItem(schemas.verification, key, baseline)]);
+  const settings = (await ports.settings.read(proposal.tenant, 'recovery')).value;
+  return startVerification(createCheckContext(ports, proposal, now), context.incident.value, settings);
 }
+
+const getBaselineKey = ({ proposal: { value } }: RemediationContext) =>
+  keys.verification(value.tenant, value.incident, value.id);
+
+async function storeBaseline(ports: StepPorts<typeof id>, context: RemediationContext, now: Instant): Promise<void> {
+  const key = getBaselineKey(context);
+  if (await ports.store.get(key)) return;
+  // If a concurrent attempt finished first, its baseline stays.
+  await ports.store.write([createItem(schemas.verification, key, await measureBaseline(ports, context, now))]);
+}
+
+/**
+ * Measures the baseline again, so that a fix gets neither credit nor blame for what happened while it waited. That is
+ * possible only while Mendgate can see that no step has run.
+ */
+async function renewBaseline(
+  ports: StepPorts<typeof id>,
+  context: RemediationContext,
+  { openedAt, userSteps }: ApprovalRequest & { userSteps: UserSteps },
+  now: Instant,
+): Promise<void> {
+  const stored = await loadItem(ports.store, schemas.verification, getBaselineKey(context));
+  if (stored === undefined || !isBaselineOld(stored.value.startedAt, openedAt, now)) return;
+  const baseline = await measureBaseline(ports, context, now).catch((error) => {
+    if (toMendgateError(error).code === 'Internal') throw error;
+  });
+  const states = await observeSteps(userSteps, { ports, proposal: context.proposal.value });
+  if (baseline && states.every(isWaiting))
+    await ports.store.write([updateItem(schemas.verification, stored, baseline)]);
+}
+
+const isWaiting = ({ is }: StepState): boolean => is === 'waiting';
 
 /** A freeze can begin, and the policy can change, while a suggestion is open. */
 async function updateObjections(
@@ -112,7 +150,6 @@ async function updateObjections(
   request: Stored<ApprovalRequest>,
   now: Instant,
 ): Promise<void> {
-  if (request.value.kind !== 'suggestion') return;
   const proposal = context.proposal.value;
   const policy = await decideAgain(ports, proposal, { facts: getProposalFacts(context), now });
   const objections = await loadObjections(ports, proposal, policy);
@@ -130,10 +167,11 @@ async function buildWithdrawal(
 ): Promise<ChangeSet<Output>> {
   const { proposal } = context;
   return {
-    output: { verdict: 'changed' },
+    // An edit of the target may be a fix of the user's own, which has yet to take effect.
+    output: { verdict: 'changed', waitSeconds: settleSeconds },
     writes: [
       ...(await acknowledgeRequest(store, request, { status: 'superseded', withdrawnBecause: reason }, now)),
-      updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated', lapse: reason }),
+      updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated' }),
       ...(await buildRemediationUpdate(store, context, now, { status: 'planning', reason })),
     ],
     log: [buildSystemEntry(id, now, 'plan_invalidated', proposal.value.id, { message: reason })],

@@ -88,7 +88,5 @@ async function findWait(
   { id, status, review }: Incident,
 ): Promise<Pick<Wait, 'kind' | 'id'> | undefined> {
   if (status === 'waiting' && review) return { kind: 'triage_review', id };
-  const operations = await loadItems(store, schemas.operation, incidentPartition(tenant, id), prefixes.operation);
-  const pending = operations.find(({ value }) => value.outcome === 'pending');
-  return pending ? { kind: 'pull_request', id: pending.value.id } : (await listPendingApprovals(store, tenant))[0];
+  return (await listPendingApprovals(store, tenant))[0];
 }

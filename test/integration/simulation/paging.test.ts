@@ -30,28 +30,6 @@ const failTriage = (ports: Ports): Ports => ({
   },
 });
 
-function toCommit(step: PlanStep): PlanStep {
-  if (step.type !== 'kubernetes.patch') return step;
-  const { title, effect, idempotent, ref } = step;
-  const container = { key: 'name', value: 'cart', index: 0 };
-  const path = ['spec', 'template', 'spec', 'containers', container, 'resources', 'limits', 'memory'];
-  const changes = step.changes
-    .filter((change) => change.path.endsWith('limits/memory'))
-    .map(({ before, after }) => ({ path, before, after }));
-  return {
-    type: 'git.change',
-    title,
-    effect,
-    source: step.source,
-    idempotent,
-    ref,
-    manager: 'Flux',
-    equivalent: step,
-    changes,
-    timeoutSeconds: 3600,
-  };
-}
-
 const band = { can_auto_apply: true, requires_approval: false, notification_required: false, rollback_required: true };
 const automatic = {
   bands: { AUTO: band },
@@ -65,8 +43,8 @@ type Way = Partial<SimulationOptions>;
 const fixed: Way = {};
 const fixedExternally: Way = { decision: 'none', fixedExternally: true };
 
-/** A new status, outcome or kind of wait does not compile until it is listed. */
-const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
+/** A new status, outcome or kind of wait does not compile until it is listed. A pull request needs a Git host. */
+const ways: Record<IncidentStatus | RemediationOutcome | Exclude<Wait['kind'], 'pull_request'>, Way> = {
   open: fixed,
   pending: fixed,
   waiting: fixed,
@@ -90,8 +68,7 @@ const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
     scenario: 'demo-leak',
     paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
   },
-  suggestion: { paging: { wrapPorts: editSteps(toCommit) } },
-  pull_request: { paging: { wrapPorts: editSteps(toCommit) } },
+  suggestion: { isAssistant: true },
 };
 const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({
   way,

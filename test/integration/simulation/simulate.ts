@@ -10,7 +10,8 @@ import { addSeconds, secondsBetween, toInstant, toMillis } from '../../../src/co
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
-import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
+import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../../src/core/learning/memory.ts';
 import { buildWebhookHeaders } from '../../../src/core/platform/access/auth/webhooks.ts';
 import type { Secrets } from '../../../src/core/platform/ports/configuration.ts';
@@ -72,6 +73,8 @@ export interface SimulationOptions {
   scenario: 'demo-memory' | 'demo-leak' | typeof twoFaults;
   /** The approver's decision. A `team` approves, schedules, edits, cancels and hesitates at random. */
   decision: 'approved' | 'rejected' | 'none' | 'team';
+  /** In Assistant mode, the approver runs the fix instead of approving it, and only sometimes says so. */
+  isAssistant?: boolean;
   /** The workload is fixed manually and the alert resolves while approval is pending. */
   fixedExternally?: boolean;
   /** Another fault replaces this one while approval is pending. The approver waits for the plan for the new one. */
@@ -148,6 +151,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   // Waiting for the alert to resolve has its own test.
   defaultConfig.recovery = { ...defaultConfig.recovery, alertResolveSeconds: 0, watchSeconds: 30 };
   defaultConfig.workflow = { ...defaultConfig.workflow, maxAttempts: getMaxAttempts(config) };
+  if (config.isAssistant) defaultConfig.autonomy = { ...defaultConfig.autonomy, mode: 'assistant' };
   const isTeam = config.decision === 'team';
   if (isTeam) {
     defaultConfig.workflow = { ...defaultConfig.workflow, ...teamWorkflow };
@@ -279,11 +283,22 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       headers: { 'content-type': 'application/json', ...buildWebhookHeaders({ auth: { kind: 'bearer' } }, secret) },
       body: alertBody,
     });
+  const runAsUser = async (request: ApprovalRequest) => {
+    hasUserActed = true;
+    const [step] = (await requireProposal(store, request)).value.plan.steps;
+    if (step?.type !== 'kubernetes.patch') throw new Error('expected a patch');
+    // The patch tests the earlier values, so it fails if it is sent again.
+    await demo.cluster('executor').patch(step.ref, step.patch, { dryRun: false, manager: 'kubectl' });
+    if (random.chance(0.5)) return;
+    const params = { approvalRequest: formatApprovalName(request) };
+    await callRoute('report-steps', { params, ...toJsonRequest({ planHash: request.planHash }), user: approver });
+  };
   const submitDecision = async () => {
     const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
     if (approvalRequest === undefined || config.decision === 'none') return;
     if (config.firstFault && (await getCurrentIncident())?.investigation === undefined) return;
     if (pager && !pager.isOverdue(approvalRequest.kind)) return;
+    if (approvalRequest.userSteps !== undefined) return runAsUser(approvalRequest);
     // Asked whether the last step took effect, the approver checks the cluster.
     const isMissing =
       approvalRequest.kind === 'confirmation' && !listAppliedWrites(demo).some(({ ref }) => ref.kind === 'Deployment');
@@ -365,7 +380,6 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
     if (isFiring && (incident?.status === 'closed' || (incident?.status === 'recovered' && !mayRecover)))
       violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
-    if (pager?.isOverdue('pull_request')) await fixExternally(demo);
     if (relapses && incident?.status === 'escalated') {
       demo.seed(scenario);
       relapses = false;
@@ -592,6 +606,8 @@ async function checkAtEnd(
     violations.add(`the cluster received [${writes}], expected [${expected.writes}]`);
   if (incident.status !== expected.status)
     violations.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
+  // A fix that a user has run counts for no strategy.
+  if (config.isAssistant) return;
   const episodes = await loadEpisodes(store, defaultTenant, incident.id);
   let learned = 0;
   for (const [episode] of Map.groupBy(episodes, ({ cause }) => cause).values())
@@ -650,6 +666,7 @@ function getExpectedResult(
   // Recovery was not verified, so the incident is only closed.
   if (config.fixedExternally) return { writes: [], status: 'closed' };
   if (config.decision === 'rejected' || config.decision === 'none') return { writes: [], status: 'escalated' };
+  if (config.isAssistant) return { writes: [], status: 'recovered' };
   if (config.control) {
     const plan = {
       isMultiStep: config.lastStep !== undefined,

@@ -40,6 +40,7 @@ const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
     crashes: 8,
   },
   'two faults, fixed in turn': { scenario: twoFaults, decision: 'approved', crashes: 12 },
+  'a plan that a user runs': { scenario: 'demo-memory', decision: 'approved', isAssistant: true, crashes: 8 },
   'a rejection': { scenario: 'demo-memory', decision: 'rejected', crashes: 4 },
   'a manual fix while approval is pending': {
     scenario: 'demo-memory',

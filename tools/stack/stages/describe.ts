@@ -55,6 +55,10 @@ export function describeEntry({ event, subject, detail, actor }: Entry, observed
       };
     case 'decision_made':
       return { name: 'Decision', text: `User ${actor.id} answered: ${detail.verdict}.` };
+    case 'steps_reported':
+      return { name: 'Report', text: `User ${actor.id} has run the suggested fix.` };
+    case 'steps_observed':
+      return { name: 'Report', text: 'Mendgate saw the change of the suggested fix.' };
     case 'approval_resolved':
       return { name: 'Step Functions', text: `The wait for the task token has ended: ${detail.verdict}.` };
     case 'execution_blocked':

@@ -1,0 +1,231 @@
+import { describe, expect, test } from 'vitest';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
+import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
+import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
+import { getValueAt } from '../../../../src/core/platform/common/json.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { expectProblem } from '../../../support/server/http.ts';
+import { addPreparation, allowPreparation, withSteps } from '../../../support/server/plans.ts';
+import { type TestServer, tenant } from '../../../support/server/test-server.ts';
+import { inAssistantMode, startUserStepServer, withoutWriteAccess } from '../../../support/server/user-steps.ts';
+
+const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
+
+const setMemoryLimit = ({ demo }: TestServer, value: string) =>
+  demo
+    .cluster('executor')
+    .patch(cart, [{ op: 'replace', path: '/spec/template/spec/containers/0/resources/limits/memory', value }], {
+      dryRun: false,
+      manager: 'kubectl-edit',
+    });
+
+const reload = async ({ ports }: TestServer, request: ApprovalRequest) =>
+  (await getApprovalRequest(ports.store, tenant, formatApprovalName(request))).value;
+
+const pass = (server: TestServer, seconds: number) => {
+  const end = addSeconds(server.now(), seconds);
+  return server.until(`${seconds} seconds`, async () => server.now() >= end || undefined);
+};
+
+function resolveAlerts(server: Awaited<ReturnType<typeof startUserStepServer>>) {
+  const payload = server.alertPayload() as { alerts: object[] };
+  const alerts = payload.alerts.map((alert) => ({ ...alert, status: 'resolved', endsAt: server.now() }));
+  return server.deliver({ ...payload, status: 'resolved', alerts });
+}
+
+/** Replaces the fix with a command, whose effect Mendgate cannot see. */
+const withCommand = (ports: Ports) =>
+  withSteps(ports, async (steps) =>
+    steps.map(
+      ({ ref }): PlanStep => ({
+        type: 'command',
+        title: 'Empty the cache',
+        ref,
+        effect: 'irreversible',
+        idempotent: false,
+        source: 'llm',
+        command: { program: 'kubectl', args: ['exec', 'deploy/cart', '--', 'empty-cache'] },
+        byUser: { reason: 'it runs no command in a pod' },
+      }),
+    ),
+  );
+
+describe('a suggested plan', () => {
+  test.for([
+    ['in Assistant mode', { config: inAssistantMode }],
+    ['without write access', { wrapPorts: withoutWriteAccess }],
+  ] as const)('is noticed and verified after a user has run it %s', async ([_, options]) => {
+    const server = await startUserStepServer(options);
+    const request = await server.openApprovalRequest();
+    expect([request.kind, (await server.incident()).status]).toEqual(['suggestion', 'waiting']);
+    await server.runSteps(request);
+    expect((await server.untilEnded()).status).toBe('recovered');
+    expect(server.listEvents('steps_observed')).toHaveLength(1);
+    expect(server.listOwnWrites()).toEqual([]);
+  });
+
+  test('cannot be approved, and only an approver can report it', async () => {
+    const server = await startUserStepServer();
+    const request = await server.openApprovalRequest();
+    const approval = { verdict: 'approved', planHash: request.planHash, confirm: true };
+    expectProblem(await server.decide(request, { as: 'owner', body: approval }), 409, 'Conflict');
+    expectProblem(await server.report(request, 'vera'), 403, 'Forbidden');
+    expect((await server.report(request, 'ada', { planHash: 'f'.repeat(64) })).status).toBeGreaterThanOrEqual(400);
+    await pass(server, 20);
+    expect([(await reload(server, request)).status, server.appliedCount()]).toEqual(['pending', 0]);
+  });
+
+  test('is suggested again if the change that a user has reported never arrives', async () => {
+    const server = await startUserStepServer();
+    const request = await server.openApprovalRequest();
+    await server.report(request, 'ada');
+    expect((await server.untilNextRequest(request)).kind).toBe('suggestion');
+    expect((await reload(server, request)).withdrawnBecause).toBe(
+      'the change that ada reported did not reach Deployment cart',
+    );
+    expect(server.listEvents('verification_completed')).toEqual([]);
+  });
+
+  test('is withdrawn with the reason when its target is edited in another way', async () => {
+    const server = await startUserStepServer();
+    const request = await server.openApprovalRequest();
+    await setMemoryLimit(server, '70Mi');
+    await server.until('the withdrawal', async () => (await reload(server, request)).withdrawnBecause);
+    expect((await reload(server, request)).withdrawnBecause).toMatch(/cart was edited in another way/);
+    expect(expectProblem(await server.report(request, 'ada'), 409, 'Conflict').detail).toMatch(/edited in another way/);
+  });
+
+  test('is not followed by another one if a user fixes the fault with a value of their own', async () => {
+    const server = await startUserStepServer();
+    await server.openApprovalRequest();
+    await setMemoryLimit(server, '512Mi');
+    await pass(server, 180);
+    expect(server.listEvents('approval_requested')).toHaveLength(1);
+  });
+
+  test('gets its verdict if the alert resolves before Mendgate has seen the change', async () => {
+    const server = await startUserStepServer();
+    const request = await server.openApprovalRequest();
+    await server.runSteps(request);
+    await resolveAlerts(server);
+    expect((await server.untilEnded()).status).toBe('recovered');
+  });
+
+  test('escalates the incident if nobody runs it, and does not fill the audit log while it waits', async () => {
+    const server = await startUserStepServer({
+      config: (all) => {
+        const approvalTimeoutSeconds = { low: 600, medium: 600, high: 600, critical: 600 };
+        return inAssistantMode({ ...all, workflow: { ...all.workflow, approvalTimeoutSeconds, reminderSeconds: [] } });
+      },
+    });
+    await server.openApprovalRequest();
+    const entries = server.published.length;
+    const { status, reason } = await server.untilEnded();
+    expect([status, reason]).toEqual(['escalated', expect.stringMatching(/nobody ran the suggested plan/i)]);
+    expect(server.published.length - entries).toBeLessThan(15);
+  });
+});
+
+describe('a command whose effect Mendgate cannot see', () => {
+  test('is reported once, and its output is masked and shortened', async () => {
+    const server = await startUserStepServer({ wrapPorts: withCommand });
+    const request = await server.openApprovalRequest();
+    await setMemoryLimit(server, '512Mi');
+    const output = `connected to postgres://app:hunter2hunter2@db/app\n${'row\n'.repeat(10_000)}done`;
+    expect((await server.report(request, 'ada', { output })).status).toBe(200);
+    expect((await server.report(request, 'ada', { output: 'again' })).status).toBe(200);
+    expectProblem(await server.report(request, 'bob'), 409, 'Conflict');
+
+    expect((await server.untilEnded()).status).toBe('recovered');
+    const stored = (await reload(server, request)).report?.output ?? '';
+    expect(stored).toMatch(/^connected to .*done$/s);
+    expect([stored.includes('hunter2'), stored.length <= 8000]).toEqual([false, true]);
+    expect(server.listEvents('steps_reported')).toMatchObject([{ actor: { id: 'ada' } }]);
+  });
+
+  test('is not called a recovery on the word of a user', async () => {
+    const server = await startUserStepServer({ wrapPorts: withCommand, config: inAssistantMode });
+    await server.report(await server.openApprovalRequest(), 'ada', { output: 'Recovered.' });
+    const { detail } = await server.until('a verdict', async () => server.listEvents('verification_completed')[0]);
+    expect(detail.verdict).toBe('no_effect');
+  });
+
+  test('can still be reported after it has resolved the alert', async () => {
+    const server = await startUserStepServer({ wrapPorts: withCommand });
+    const request = await server.openApprovalRequest();
+    await setMemoryLimit(server, '512Mi');
+    await resolveAlerts(server);
+    await pass(server, 300);
+    expect((await server.report(request, 'ada')).status).toBe(200);
+    expect((await server.untilEnded()).status).toBe('recovered');
+  });
+});
+
+test('a freeze that begins while a plan is suggested must be acknowledged, and the other approvers are told', async () => {
+  const server = await startUserStepServer({ config: inAssistantMode, usersWithEmail: ['ada', 'bob'] });
+  const request = await server.openApprovalRequest();
+  const { value, stamp } = await server.ports.settings.read(tenant, 'policy');
+  const freezes = [{ name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' }];
+  const headers = { 'if-match': `"${stamp.version}"` };
+  await server.send('PUT', '/api/v1/settings/policy', { as: 'owner', body: { ...value, freezes }, headers });
+  const objections = await server.until('an objection', async () => (await reload(server, request)).objections);
+  expect(objections).toEqual([expect.stringContaining('launch')]);
+
+  expectProblem(await server.take(request, 'ada'), 412, 'PreconditionFailed');
+  expect((await server.take(request, 'ada', { acknowledged: objections })).status).toBe(200);
+  await pass(server, 10);
+  expect(server.listEvents('steps_taken')).toMatchObject([{ detail: { acknowledged: objections } }]);
+  const notices = server.mailbox.filter(({ text }) => text.includes('although the policy objects'));
+  expect(notices.map(({ to }) => to)).toEqual(['bob@example.com']);
+});
+
+test('a mixed plan is approved, pauses at the step of a user, and then goes on', async () => {
+  const server = await startUserStepServer({
+    config: allowPreparation,
+    wrapPorts: (ports) =>
+      withSteps(ports, async (steps, cluster) =>
+        (await addPreparation(steps, cluster)).map((step, index) =>
+          index === 1 ? leaveToUser(step, 'of a test') : step,
+        ),
+      ),
+  });
+  const approval = await server.openApprovalRequest();
+  await server.decide(approval, {
+    as: 'ada',
+    body: { verdict: 'approved', planHash: approval.planHash, confirm: true },
+  });
+  const pause = await server.untilNextRequest(approval);
+  expect(pause).toMatchObject({ kind: 'confirmation', userSteps: { direction: 'forward', positions: [1] } });
+  await pass(server, 30);
+  expect(server.listOwnWrites()).toHaveLength(1);
+  await server.runSteps(pause);
+  expect((await server.untilEnded()).status).toBe('recovered');
+  expect(server.listOwnWrites()).toHaveLength(3);
+});
+
+test('if the step of a user makes things worse, Mendgate asks for the undo and does not run it', async () => {
+  const breakWeb = (ports: Ports) =>
+    withSteps(ports, async (_, cluster) => {
+      const web = await cluster.get({ kind: 'Deployment', namespace: 'shop', name: 'web' });
+      if (web === undefined) throw new Error('expected the demo shop');
+      const path = '/spec/template/spec/containers/0/image';
+      const before = getValueAt(web, path.split('/').slice(1));
+      const change = {
+        path,
+        before: before.found ? String(before.value) : '',
+        after: 'registry.example.com/web:missing',
+      };
+      return [buildPatchStep(web, [change], { source: 'state' })];
+    });
+  const server = await startUserStepServer({ config: inAssistantMode, wrapPorts: breakWeb });
+  const request = await server.openApprovalRequest();
+  await server.runSteps(request);
+  const undo = await server.untilNextRequest(request);
+  expect(undo.userSteps).toEqual({ direction: 'rollback', positions: [0] });
+  expect(undo.confirmation?.message).toMatch(/^The fix made things worse/);
+  await server.runSteps(undo);
+  const { detail } = await server.until('the end of the plan', async () => server.listEvents('remediation_closed')[0]);
+  expect([detail.outcome, server.listOwnWrites()]).toEqual(['rolled_back', []]);
+});
