@@ -46,7 +46,8 @@ const faults: { name: string; healthy: Partial<V1Container>; broken: Partial<V1C
     reason: 'StartError',
   },
 ];
-const namespaces = faults.map(({ name }) => getNamespace(name));
+const faultyRelease = { name: 'read-only', healthy: serve('/tmp'), broken: serve('/srv/www'), reason: 'Error' };
+const namespaces = [...faults, faultyRelease].map(({ name }) => getNamespace(name));
 
 function deploy(name: string, fields: Partial<V1Container>): Promise<string> {
   const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 };
@@ -126,14 +127,19 @@ describe('the Helm chart', () => {
     await docker('push', imageName);
     if (nodeDirectory) await createVolume(nodeDirectory);
     await installChart();
-    const child = spawn('kubectl', ['port-forward', '-n', ops, 'service/mendgate', ':4650']);
-    forwarder = child;
-    address = `http://${/127\.0\.0\.1:\d+/.exec(String(await once(child.stdout, 'data')))}`;
+    await forwardPort();
     token = await inPod('cat', '/var/lib/mendgate/data/owner.token');
     const output = await inPod('mendgate', 'webhooks', 'add', 'alerts', '--source=alertmanager', '--cluster=prod');
     expect(output).toContain('https://mendgate.example.com/webhooks/alertmanager/alerts');
     webhookToken = /Bearer (\S+)/.exec(output)?.[1] ?? '';
   });
+
+  async function forwardPort(): Promise<void> {
+    forwarder?.kill();
+    const child = spawn('kubectl', ['port-forward', '-n', ops, 'service/mendgate', ':4650']);
+    forwarder = child;
+    address = `http://${/127\.0\.0\.1:\d+/.exec(String(await once(child.stdout, 'data')))}`;
+  }
 
   async function list<T>(path: string): Promise<T[]> {
     const response = await fetch(`${address}/api/v1/${path}`, { headers: { authorization: `Bearer ${token}` } });
@@ -165,13 +171,14 @@ describe('the Helm chart', () => {
     );
   }
 
-  test.concurrent.for(faults)('fixes $name from inside its pod', async ({ name, healthy }) => {
+  async function openRequest(name: string): Promise<ApprovalDetails> {
     await sendAlert(name);
-    const request = await waitFor(`a plan for ${name}`, async () =>
+    return waitFor(`a plan for ${name}`, async () =>
       (await list<ApprovalDetails>('approvals')).find(({ plan }) => plan.target.name === name),
     );
-    expect(request.dryRun).toMatchObject({ ok: true });
-    await inPod('mendgate', 'approve', request.code, '--yes');
+  }
+
+  async function expectRecovery({ name, healthy }: (typeof faults)[number], request: ApprovalDetails): Promise<void> {
     const { status } = await waitFor(`the incident of ${name} to end`, async () =>
       (await list<Incident>('incidents')).find(
         ({ id, status }) => id === request.incident && ['recovered', 'escalated', 'closed'].includes(status),
@@ -183,11 +190,28 @@ describe('the Helm chart', () => {
       await kubectl('get', '-n', getNamespace(name), `deployment/${name}`, '-o', 'json'),
     );
     expect(deployment.spec?.template.spec?.containers[0]).toMatchObject(healthy);
+  }
+
+  test.concurrent.for(faults)('fixes $name from inside its pod', async (fault) => {
+    const request = await openRequest(fault.name);
+    expect(request.dryRun).toMatchObject({ ok: true });
+    await inPod('mendgate', 'approve', request.code, '--yes');
+    await expectRecovery(fault, request);
   });
 
   test('keeps its data through an upgrade', async () => {
     await installChart({ podAnnotations: { upgraded: 'true' } });
     expect(await inPod('mendgate', 'webhooks', 'list')).toContain(webhookToken);
+  });
+
+  test("with only the reader's role, suggests a command, and notices and verifies its change", async () => {
+    await installChart({ cluster: { name: 'prod', namespaces, context: await kubectl('config', 'current-context') } });
+    await forwardPort();
+    await injectFault(faultyRelease);
+    const request = await openRequest(faultyRelease.name);
+    expect(request).toMatchObject({ kind: 'suggestion', steps: [{ runBy: 'user' }] });
+    await run('bash', [], request.steps.map(({ command }) => command).join('\n'));
+    await expectRecovery(faultyRelease, request);
   });
 });
 
