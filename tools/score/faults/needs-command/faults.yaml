@@ -13,7 +13,8 @@ applications:
     functions: |
       sql() { kubectl exec mariadb-0 -- mariadb wordpress -Nse "$1"; }
     addData: |
-      sql "INSERT INTO wp_comments (comment_post_ID, comment_content) SELECT 1, 'Thank you' FROM seq_1_to_40"
+      sql "INSERT INTO wp_comments (comment_post_ID, comment_author, comment_content)
+             SELECT 1, 'Maria', 'Thank you' FROM seq_1_to_40"
     checkData: |
       [ "$(sql "SELECT count(*) FROM wp_comments WHERE comment_content = 'Thank you'")" = 40 ]
       [ "$(sql "SELECT count(*) FROM wp_posts WHERE ID <= 3")" = 3 ]
