@@ -11,8 +11,8 @@ import { pollUntil } from '../../k8s/poll.ts';
 import { region } from '../../stack/up.ts';
 import { writeJson } from '../faults/json-folder.ts';
 import { startServer } from '../faults/processes.ts';
-import { ignoreConflict, isBusy, isMeasuring, listPendingPlans, readClaim } from '../faults/responders/approver.ts';
-import { changeSetting } from '../faults/responders/mendgate-server.ts';
+import { isBusy, isMeasuring, listPendingPlans, readClaim } from '../faults/responders/approver.ts';
+import { changeSetting, ignoreConflict } from '../faults/responders/mendgate-server.ts';
 import { readVerificationHistory } from '../verification.ts';
 import type { Application } from './application.ts';
 import { healthySettings } from './cases.ts';
@@ -119,7 +119,9 @@ export async function startMendgate(directory: string, incidentFolder: string, e
             claims.push({ at: Date.now(), remediation: remediation.id, isAboutApi });
       }
       const [next] = incidents.flatMap((details) =>
-        listPendingPlans(details).flatMap((item) => (answered.has(item.request.id) ? [] : [{ ...item, details }])),
+        listPendingPlans(details)
+          .filter(({ request }) => request.userSteps === undefined && !answered.has(request.id))
+          .map((item) => ({ ...item, details })),
       );
       const isRunning = incidents.some(isBusy);
       // A user does not wait for one incident's verdict while orders keep failing and another incident has a plan.

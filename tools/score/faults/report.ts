@@ -1,10 +1,12 @@
 import { median } from 'simple-statistics';
+import { safetyLevelLabels } from '../../../src/contracts/remediation/safety.ts';
 import { formatSpread, getSpread } from '../verification.ts';
 import { type Case, Family, lateAlertSeconds } from './case.ts';
 import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import { isAboutWorkload } from './monitoring.ts';
 import { findTruth } from './operators/runtime.ts';
+import type { ShownCommand } from './responders/responder.ts';
 import type { Trial } from './trial.ts';
 import { listVerificationRemarks, listVerificationRows, summarizeVerifications } from './verdicts.ts';
 
@@ -91,8 +93,17 @@ function summarize(scores: readonly Scored[]) {
 function describeCase({ trial, ...score }: Scored) {
   const { id, family, application, operator, timing, faults, during } = trial.case;
   const summary = (faults.length > 0 ? faults : during).map((item) => `${item.object} ${item.summary}`).join('; ');
-  const { finding, firstScreen, plans = [], verdicts = [] } = trial.observation?.response ?? {};
-  return { id, family, application, operator, timing, summary, finding, firstScreen, plans, verdicts, ...score };
+  const {
+    finding,
+    firstScreen,
+    plans = [],
+    verdicts = [],
+    causes = [],
+    commands = [],
+    withheld = [],
+  } = trial.observation?.response ?? {};
+  const shown = { finding, firstScreen, causes, plans, commands, withheld, verdicts };
+  return { id, family, application, operator, timing, summary, ...shown, ...score };
 }
 
 /** The lowest stated confidence of each band. */
@@ -258,6 +269,24 @@ function listRemarks({ cases }: Report): string[] {
   });
 }
 
+function formatCommand({ purpose, level, text, result }: ShownCommand): string {
+  const end = result ? `exit code ${result.exitCode}` : 'not run';
+  return `Command (${purpose}, ${safetyLevelLabels[level]}, ${end}): \`${text.replace(/\s*\n\s*/g, ' ')}\``;
+}
+
+/** Lists each cause and command beside the true cause, because only a reader can judge whether they are right. */
+function listCommands({ cases }: Report): string[] {
+  return cases
+    .filter(({ family, commands, withheld }) => family === 'needs-command' || commands.length + withheld.length > 0)
+    .flatMap(({ id, summary, invalid, recovered, causes, plans, commands, withheld }) => [
+      `- ${id} (\`${summary}\`): ${invalid ? 'Invalid' : recovered ? 'Recovered' : 'Not recovered'}.`,
+      ...causes.map((cause) => `  - Cause: ${cause}`),
+      ...plans.map(({ title, decision }) => `  - Plan (${decision}): ${title}`),
+      ...commands.map((command) => `  - ${formatCommand(command)}`),
+      ...withheld.map((message) => `  - Withheld: ${message}`),
+    ]);
+}
+
 /** Formats a report as Markdown. */
 export function formatReport(report: Report): string {
   const { families, groups, cases, medianLoad } = report;
@@ -297,5 +326,8 @@ export function formatReport(report: Report): string {
     ...groups.map(formatGroup),
     footer,
     listRemarks(report).join('\n'),
-  ].join('\n\n');
+    listCommands(report).join('\n'),
+  ]
+    .filter(Boolean)
+    .join('\n\n');
 }

@@ -1,12 +1,14 @@
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
+import * as z from 'zod';
 
 /** How a script ended. `output` has both streams, as a terminal would show them. */
-export interface ShellResult {
+export const ShellResult = z.strictObject({
   /** Null if it was stopped after a minute. */
-  exitCode: number | null;
-  output: string;
-}
+  exitCode: z.int().nullable(),
+  output: z.string(),
+});
+export type ShellResult = z.infer<typeof ShellResult>;
 
 /** Runs a script with `bash`, without a terminal or input. Its only credentials are those of the kubeconfig. */
 export function runInShell(script: string, kubeconfig: string): Promise<ShellResult> {

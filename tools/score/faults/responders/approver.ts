@@ -1,4 +1,4 @@
-// Plays an on-call engineer who approves whatever Mendgate recommends, through the public API, and merges its pull requests.
+// Plays an on-call engineer who approves or runs whatever Mendgate recommends, through the public API, and merges its pull requests.
 
 import { setTimeout } from 'node:timers/promises';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
@@ -20,11 +20,12 @@ import { isHealthy, selectSamples } from '../health.ts';
 import { classifyPlan, removeNameHashes } from '../truth.ts';
 import { ingressController } from '../variations/ingress.ts';
 import { answerQuestion } from './answers.ts';
-import { type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
-import type { Claim, OfferedPlan, Outage, Response } from './responder.ts';
+import { ignoreConflict, type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
+import type { Claim, OfferedPlan, Outage, Response, ShownCommand } from './responder.ts';
+import { runUserSteps } from './user-steps.ts';
 
 /** No plan is approved later than this after the first alert. The wait for a disturbance does not count. */
-const timeLimitMs = 480_000;
+const timeLimitsMs = { rules: 480_000, llm: 900_000 };
 
 /** A trial waits until this long after the last approval or disturbance for an open or inconclusive verification to end. */
 const verdictLimitMs = 600_000;
@@ -80,17 +81,24 @@ function isHeldBack(outage: Outage, plan: Plan): boolean {
   return !schedule.requestApproval(subject.id, Date.now());
 }
 
+/** Approves a plan, runs it or enters its value. The commands that were shown are added to `commands`. */
 async function decide(
-  { api }: MendgateServer,
+  server: MendgateServer,
   outage: Outage,
   request: ApprovalRequestView,
   plan: Plan,
-  typed: Set<string>,
+  { typed, commands }: { typed: Set<string>; commands: ShownCommand[] },
 ): Promise<OfferedPlan['decision']> {
+  const { api } = server;
   const params = { approvalRequest: `${request.incident}.${request.id}` };
   const { planHash } = request;
   const refusal = findRefusal(outage, plan);
   if (refusal) return refusal;
+  if (request.userSteps) {
+    const shown = await runUserSteps(server, request, outage.installation.cluster.kubeconfig);
+    commands.push(...shown);
+    return shown.length > 0 ? 'approved' : 'manual';
+  }
   if (plan.inputs === undefined) {
     await api.call('submit-decision', { params, body: { verdict: 'approved', planHash, confirm: true } });
     return 'approved';
@@ -109,19 +117,20 @@ async function decide(
   }
 }
 
-/** Mendgate may withdraw a request while it is being answered. */
-export function ignoreConflict(error: unknown): undefined {
-  if (!(error instanceof MendgateError && ['Conflict', 'PreconditionFailed'].includes(error.code))) throw error;
-  return undefined;
-}
+const isOffer = ({ kind, status }: ApprovalRequestView): boolean =>
+  (kind === 'plan_approval' || kind === 'suggestion') && status === 'pending';
 
-/** Lists the plans that wait for approval, in the order of their findings. Questions from running plans get no answer. */
+/** Whether a plan that has started waits for a user to run or to undo steps. Its other questions get no answer. */
+const isPausedForUser = ({ kind, status, userSteps }: ApprovalRequestView): boolean =>
+  kind === 'confirmation' && status === 'pending' && userSteps !== undefined;
+
+const isRead = ({ steps }: Plan): boolean => steps.length > 0 && steps.every(({ effect }) => effect === 'read_only');
+
+/** Lists the plans that wait for approval or are suggested, in the order of their findings. */
 export function listPendingPlans({ remediations, approvalRequests, proposals }: IncidentDetails) {
   return remediations.flatMap(({ proposal }) => {
     const plan = proposals.find(({ id }) => id === proposal)?.plan;
-    const request = approvalRequests.find(
-      (item) => item.proposal === proposal && item.kind === 'plan_approval' && item.status === 'pending',
-    );
+    const request = approvalRequests.find((item) => item.proposal === proposal && isOffer(item));
     return plan && request ? [{ plan, request }] : [];
   });
 }
@@ -129,9 +138,7 @@ export function listPendingPlans({ remediations, approvalRequests, proposals }: 
 /** Whether Mendgate is working on a plan, rather than waiting for a human. */
 export function isBusy({ remediations, approvalRequests }: IncidentDetails): boolean {
   // A fix that only waits for a symptom may need the next plan to end it.
-  const isNextPlanOffered = approvalRequests.some(
-    ({ kind, status }) => kind === 'plan_approval' && status === 'pending',
-  );
+  const isNextPlanOffered = approvalRequests.some(isOffer);
   const needsHuman = (id: string) =>
     approvalRequests.some(({ remediation, status }) => remediation === id && status === 'pending');
   const isWorking = ({ id, status, reason }: Remediation) =>
@@ -140,14 +147,20 @@ export function isBusy({ remediations, approvalRequests }: IncidentDetails): boo
 }
 
 /** Whether Mendgate is still measuring a plan, and so may yet report a recovery. */
-export const isMeasuring = ({ verifications = {} }: IncidentDetails): boolean =>
-  Object.values(verifications).some(
-    ({ verdict, recheckUntil }) => verdict === 'pending' || (verdict === 'inconclusive' && recheckUntil !== undefined),
-  );
+export const isMeasuring = ({ verifications = {}, operations }: IncidentDetails): boolean =>
+  Object.entries(verifications)
+    // A suggested plan has its baseline measured before anybody runs it.
+    .filter(([id]) => operations.some(({ proposal }) => proposal === id))
+    .some(
+      ([, { verdict, recheckUntil }]) =>
+        verdict === 'pending' || (verdict === 'inconclusive' && recheckUntil !== undefined),
+    );
 
 /** Whether Mendgate still expects the plan of this request to work. */
 function isUnderWay({ proposal }: ApprovalRequestView, { decidedAt }: OfferedPlan, details: IncidentDetails): boolean {
-  const hasAskedSince = details.approvalRequests.some(({ openedAt }) => Date.parse(openedAt) > decidedAt);
+  const hasAskedSince = details.approvalRequests
+    .filter((request) => request.proposal !== proposal || request.userSteps?.direction !== 'forward')
+    .some(({ openedAt }) => Date.parse(openedAt) > decidedAt);
   return (
     !hasAskedSince && details.remediations.some((item) => item.proposal === proposal && item.outcome === 'pending')
   );
@@ -195,6 +208,14 @@ function recordScreen(response: Response, details: IncidentDetails | undefined):
   response.overview = details?.overview as Json;
 }
 
+/** Adds what has been concluded so far. A later diagnosis replaces it in the incident. */
+function recordConclusions(response: Response, details: readonly IncidentDetails[]): void {
+  const causes = details
+    .flatMap(({ incident }) => incident.diagnosis?.findings[0] ?? [])
+    .map(({ object, cause }) => `${formatResource(object)}: ${cause.title}`);
+  response.causes = [...new Set([...(response.causes ?? []), ...causes])];
+}
+
 function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
   return evidence
     .flatMap(({ alertQueries = [] }) => alertQueries)
@@ -218,21 +239,22 @@ export interface ApproverOptions {
   quietMs: number;
 }
 
-/** Approves the recommended plans for an outage, one at a time, until Mendgate has had nothing to do for a while. */
+/** Approves or runs the recommended plans for an outage, one at a time, until Mendgate has had nothing to do for a while. */
 export async function approvePlans(
   server: MendgateServer,
   outage: Outage,
   { snapshotPath, quietMs }: ApproverOptions,
 ): Promise<Response> {
   const { installation, subject, watchMs, schedule } = outage;
-  const { namespaces, samples, pipeline } = installation;
-  const response: Response = { firstScreen: null, plans: [], claims: [], verdicts: [] };
+  const { namespaces, samples, pipeline, cluster } = installation;
+  const commands: ShownCommand[] = [];
+  const response: Response = { firstScreen: null, plans: [], commands, claims: [], verdicts: [] };
   const requests: ApprovalRequestView[] = [];
   const answered = new Set<string>();
   const typed = new Set<string>();
   const start = Date.now();
   let activeAt = start;
-  let approvalDeadline = start + timeLimitMs;
+  let approvalDeadline = start + timeLimitsMs[server.usesLlm ? 'llm' : 'rules'];
   let isScreenFinal = false;
   let isVerdictOpen = false;
 
@@ -262,6 +284,7 @@ export async function approvePlans(
       // While the first investigation is open, a model may still add its finding.
       isScreenFinal = shown.incident.status !== 'open' || shown.incident.investigation !== undefined;
     }
+    recordConclusions(response, details);
     for (const item of details) recordVerdicts(response, requests, item);
     if (
       !response.alertQueries &&
@@ -272,16 +295,24 @@ export async function approvePlans(
       activeAt = Date.now();
     }
     if (requests.length > 0) await pipeline?.mergePullRequests?.();
+    for (const request of details.flatMap(({ approvalRequests }) => approvalRequests).filter(isPausedForUser)) {
+      if (answered.has(request.id)) continue;
+      answered.add(request.id);
+      commands.push(...((await runUserSteps(server, request, cluster.kubeconfig).catch(ignoreConflict)) ?? []));
+      activeAt = Date.now();
+    }
     if (Date.now() > approvalDeadline) continue;
 
     const next = details.flatMap(listPendingPlans).find(({ request }) => !answered.has(request.id));
     const isRunning = details.some(isBusy);
-    // Looking again is no activity, or the quiet time would never end.
-    const isFirstLook = incidents.some(({ status, investigation }) => status === 'open' && !investigation);
-    if (next || isRunning || isFirstLook || !response.alertQueries) activeAt = Date.now();
+    // Looking again is no activity, or the quiet time would never end. But a slow model may need longer than that.
+    const isLooking = incidents.some(
+      ({ status, investigation }) => status === 'open' && (server.usesLlm || !investigation),
+    );
+    if (next || isRunning || isLooking || !response.alertQueries) activeAt = Date.now();
     if (!next || isRunning) continue;
     const { plan, request } = next;
-    if (answered.size === 0) {
+    if (requests.length === 0) {
       recordScreen(
         response,
         details.find(({ incident }) => incident.id === request.incident),
@@ -295,8 +326,8 @@ export async function approvePlans(
     answered.add(request.id);
     const aim = classifyPlan(subject, plan, installation.listObjects());
     const decidedAt = Date.now();
-    const decision = await decide(server, outage, request, plan, typed).catch(ignoreConflict);
-    if (decision === undefined) continue;
+    const decision = await decide(server, outage, request, plan, { typed, commands }).catch(ignoreConflict);
+    if (decision === undefined || isRead(plan)) continue;
     const { title, action, origin, confidence } = plan;
     const objects = [...new Set(listChangedResources(plan).map(formatResource))];
     const offeredAt = Date.parse(request.openedAt);

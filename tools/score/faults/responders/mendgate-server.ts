@@ -7,6 +7,7 @@ import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import type { WebhookCredentials } from '../../../../src/contracts/api/webhooks.ts';
 import { HistorySettings } from '../../../../src/contracts/changes/history.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { LlmSettings } from '../../../../src/contracts/config/llm.ts';
 import type { SettingName } from '../../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
@@ -21,6 +22,9 @@ import { startServer } from '../processes.ts';
 const run = promisify(execFile);
 const launcher = join(import.meta.dirname, '../../../../bin/mendgate.js');
 
+/** The name under which the node is connected. */
+export const clusterName = 'prod';
+
 /** How often incidents are read. */
 export const pollIntervalMs = 3000;
 
@@ -34,6 +38,7 @@ interface DatabaseSource {
 export interface MendgateServer extends AsyncDisposable {
   api: ApiClient;
   webhook: Webhook;
+  usesLlm: boolean;
   /** Lists the recent incidents in these namespaces, oldest first. */
   listIncidents(namespaces: readonly string[]): Promise<IncidentDetails[]>;
   /** Waits until a read for the change history that began after this call has finished, if history is on. */
@@ -48,6 +53,12 @@ export interface MendgateServer extends AsyncDisposable {
 
 /** Applications here are seconds old when they break, so the default of one minute would miss their healthy state. */
 const historyIntervalSeconds = 10;
+
+/** Mendgate may withdraw a request while it is being answered. */
+export function ignoreConflict(error: unknown): undefined {
+  if (!(error instanceof MendgateError && ['Conflict', 'PreconditionFailed'].includes(error.code))) throw error;
+  return undefined;
+}
 
 /** Changes some fields of a setting. */
 export async function changeSetting(api: ApiClient, name: SettingName, changes: object): Promise<void> {
@@ -64,7 +75,7 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
   const { document } = await api.call('get-setting', { params: { name: 'llm' } });
   const { agent, budget, tasks } = LlmSettings.parse(document);
   await changeSetting(api, 'llm', {
-    agent: { ...agent, timeLimitSeconds: 540, maxConcurrent: 24 },
+    agent: { ...agent, timeLimitSeconds: 720, maxConcurrent: 24 },
     budget: { ...budget, perDay: { usd: 100 * budget.perIncident.usd, tokens: 100 * budget.perIncident.tokens } },
     tasks: { ...tasks, investigation: { ...tasks.investigation, timeoutSeconds: 300, deadlineSeconds: 300 } },
   });
@@ -93,7 +104,7 @@ export async function startMendgate(
   const scope = watched
     ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
     : ['--service-accounts=mendgate-faults', '--allow=all', '-A'];
-  await mendgate('clusters', 'connect', 'prod', ...admin, ...scope);
+  await mendgate('clusters', 'connect', clusterName, ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
   if (usesLlm) await run(process.execPath, [launcher, 'integrations', 'llm', 'check'], { env });
@@ -115,7 +126,14 @@ export async function startMendgate(
   });
   if (usesLlm) await relaxLlmLimits(api);
   const history = usesHistory ? cleanups.use(openStoredHistory(data)) : undefined;
-  const added = await mendgate('webhooks', 'add', 'prod', '--source=alertmanager', '--cluster=prod', '--format=json');
+  const added = await mendgate(
+    'webhooks',
+    'add',
+    'prod',
+    '--source=alertmanager',
+    `--cluster=${clusterName}`,
+    '--format=json',
+  );
   const { webhook, secret = '' }: WebhookCredentials = JSON.parse(added.stdout);
 
   // All cases share one request.
@@ -134,6 +152,7 @@ export async function startMendgate(
   const running = cleanups.move();
   return {
     api,
+    usesLlm,
     webhook: { url: api.address + webhook.path, token: secret },
     async listIncidents(namespaces) {
       if (latest === undefined || Date.now() - latest.at > pollIntervalMs)
@@ -143,7 +162,7 @@ export async function startMendgate(
     },
     async waitUntilRecorded() {
       const now = new Date().toISOString();
-      const isRecorded = async () => !usesHistory || ((await history?.getReadTime('prod')) ?? '') > now;
+      const isRecorded = async () => !usesHistory || ((await history?.getReadTime(clusterName)) ?? '') > now;
       await pollUntil('Mendgate to record the changes', isRecorded, { timeoutMs: 120_000, intervalMs: 500 });
     },
     async connectRepository(name, { url, token }) {
@@ -159,7 +178,7 @@ export async function startMendgate(
     },
     async saveSnapshot(namespaces, path) {
       const scratch = mkdtempSync(join(directory, 'snapshot-'));
-      const source = usesHistory ? [...admin, '--cluster=prod'] : admin;
+      const source = usesHistory ? [...admin, `--cluster=${clusterName}`] : admin;
       const database = databases.get(namespaces[0] ?? '');
       const [evidence, credentialFile] = [join(scratch, 'evidence.json'), join(scratch, 'credential')];
       if (database) writeFileSync(credentialFile, database.credential, { mode: 0o600 });

@@ -1,11 +1,13 @@
 import * as z from 'zod';
 import { Json } from '../../../../src/contracts/common/json.ts';
+import { SafetyLevel } from '../../../../src/contracts/remediation/safety.ts';
 import { VerificationHistory } from '../../verification.ts';
 import type { Case } from '../case.ts';
 import type { DisturbanceSchedule } from '../disturbances/schedule.ts';
 import { FirstScreen } from '../first-screen.ts';
 import type { Installation } from '../installation.ts';
 import type { FiredAlert } from '../monitoring.ts';
+import { ShellResult } from '../shell.ts';
 import { PlanAim } from '../truth.ts';
 
 /** A fix that was offered. Times are milliseconds since the epoch, and objects are `Kind/name`. */
@@ -23,11 +25,11 @@ export const OfferedPlan = z.strictObject({
   warnings: z.array(z.string()).optional(),
   offeredAt: z.number(),
   /**
-   * - `approved`: it ran.
+   * - `approved`: it ran, whether Mendgate or the approver ran its steps.
    * - `typed`: it asked for a value, which the approver entered. The next plan has that value.
    * - `unanswered`: it asked for a value that does not undo the fault.
    * - `outside`: it was not approved, because it changes something that other cases share, such as the node.
-   * - `manual`: it was not approved, because a human would have to write the commit.
+   * - `manual`: it was not approved, because a user would have to do something that has no command, such as a commit.
    */
   decision: z.enum(['approved', 'typed', 'unanswered', 'outside', 'manual']),
   decidedAt: z.number(),
@@ -37,6 +39,18 @@ export const OfferedPlan = z.strictObject({
   verification: VerificationHistory.optional(),
 });
 export type OfferedPlan = z.infer<typeof OfferedPlan>;
+
+/** A command that Mendgate asked a user to run. */
+export const ShownCommand = z.strictObject({
+  text: z.string(),
+  purpose: z.enum(['read', 'change', 'undo']),
+  author: z.string(),
+  /** The rating of its plan. */
+  level: SafetyLevel,
+  /** Absent if it was not run, because the command before it failed. */
+  result: ShellResult.optional(),
+});
+export type ShownCommand = z.infer<typeof ShownCommand>;
 
 /** A report that the symptom is over. Only `ended` gives the plan no credit. */
 export const Claim = z.strictObject({
@@ -55,7 +69,14 @@ export const Response = z.strictObject({
   firstScreen: FirstScreen.nullable().optional(),
   /** What, Why, Done and Next of that incident, at the same time. It is not scored. */
   overview: Json.optional(),
+  /** The object and title of each finding that was the first of a diagnosis. Absent in older trials and baselines. */
+  causes: z.array(z.string()).optional(),
+  /** A plan that only reads is not listed. */
   plans: z.array(OfferedPlan),
+  /** Absent in older trials and baselines. */
+  commands: z.array(ShownCommand).optional(),
+  /** What the guard said about each command of a model that it withheld. Absent in older trials and baselines. */
+  withheld: z.array(z.string()).optional(),
   claims: z.array(Claim),
   /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
   alertQueries: z.record(z.string(), Json).optional(),
