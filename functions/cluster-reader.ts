@@ -4,9 +4,10 @@ import { planAnswer } from '../src/core/steps/plan-answer.ts';
 import { planRemediation } from '../src/core/steps/plan-remediation.ts';
 import { planRunbook } from '../src/core/steps/plan-runbook.ts';
 import { proveEdit } from '../src/core/steps/prove-edit.ts';
-import { recordManualFix } from '../src/core/steps/record-manual-fix.ts';
+import { recordReportedFix } from '../src/core/steps/record-reported-fix.ts';
 import { replan } from '../src/core/steps/replan.ts';
 import { revalidatePreconditions } from '../src/core/steps/revalidate-preconditions.ts';
+import { verifyUnreportedFix } from '../src/core/steps/verify-unreported-fix.ts';
 import { watchUserSteps } from '../src/core/steps/watch-user-steps.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
@@ -33,7 +34,8 @@ const handleEvent = createStepHandler(
     planAnswer,
     replan,
     proveEdit,
-    recordManualFix,
+    recordReportedFix,
+    verifyUnreportedFix,
     revalidatePreconditions,
     watchUserSteps,
   ],

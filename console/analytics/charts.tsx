@@ -52,7 +52,7 @@ const outcomes = [
   { key: 'failures', title: attemptLabels.failure.name, color: '#d63f38' },
   { key: 'unknown', title: attemptLabels.unknown.name, color: '#b2911c' },
   { key: 'notRun', title: attemptLabels.not_run.name, color: '#8c8c94' },
-  { key: 'manualFixes', title: 'manual fix', color: '#688ae8' },
+  { key: 'fixedAnotherWay', title: 'fixed another way', color: '#688ae8' },
 ] as const;
 
 /** Charts how the attempted fixes ended. */

@@ -58,7 +58,8 @@ export function Episodes({ dataset }: { dataset: Dataset }): ReactNode {
               Fix: renderFix,
               Attempt: ({ attempt }) => attempt,
               Confidence: ({ confidence }) => formatRate(confidence),
-              Decision: ({ decision }) => decision.replace('_', '-'),
+              Decision: ({ decision }) =>
+                decision === 'auto_approved' ? 'auto-approved' : decision.replaceAll('_', ' '),
               Outcome: ({ outcome }) => <Status label={attemptLabels[outcome]} />,
             }}
           />

@@ -3,12 +3,15 @@ import Button from '@cloudscape-design/components/button';
 import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { formatResource } from '../../src/contracts/common/resource.ts';
 import { controlLabels } from '../../src/contracts/incidents/control.ts';
-import { getPlanLabel, isSettled, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
+import { attemptLabels, getPlanLabel, isSettled, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
+import type { UserFix } from '../../src/contracts/learning/user-fix.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { api } from '../api/client.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
+import { Diff } from '../components/diff.tsx';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { LlmLabel, Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -57,6 +60,11 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
             )}
           </li>
         ))}
+        {details.reasoning?.userFixes?.map((fix) => (
+          <li key={`${fix.incident} ${fix.at}`}>
+            <EarlierFix fix={fix} />
+          </li>
+        ))}
         {page && (
           <li>
             <PassageList passages={[page]} />
@@ -99,6 +107,25 @@ function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): Reac
     </div>
   );
 }
+
+/** Shows what a user ran in an earlier incident. Its command stays on that incident's page. */
+const EarlierFix = ({
+  fix: { title, ranBy = 'A user', resource, outcome, incident, diff },
+}: {
+  fix: UserFix;
+}): ReactNode => (
+  <div>
+    <strong>
+      <Message text={title} maxLength={1000} />
+    </strong>
+    <Box color="text-body-secondary">
+      {toDisplayLine(`${ranBy} did this for ${formatResource(resource)}`)} in{' '}
+      <RouterLink href={`/incidents/${encodeURIComponent(incident)}`}>an earlier incident</RouterLink>. Result:{' '}
+      {attemptLabels[outcome].name}.
+    </Box>
+    {diff !== '' && <LazyDetails title="What changed">{() => <Diff diff={diff} label="Earlier change" />}</LazyDetails>}
+  </div>
+);
 
 const TrackRecord = ({ record: { successes, uses, recent } }: { record: Solution }): ReactNode => (
   <span>

@@ -83,8 +83,7 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
   const attempts = episodes.filter(({ outcome }) => outcome !== 'not_run');
   return log.flatMap((raw) => {
     const { event, subject, detail } = raw;
-    const isResult = event === 'outcome_observed' || event === 'manual_fix_recorded';
-    const attempt = attempts.find(({ id }) => isResult && id === subject);
+    const attempt = attempts.find(({ id }) => event === 'outcome_observed' && id === subject);
     if (attempt) return { raw, ...describeAttempt(attempt, attempts.indexOf(attempt) + 1) };
     if (!isFull && !isMilestone(raw)) return [];
     const isRepeated = !isFull && event === 'incident_closed' && detail.reason === attempts.at(-1)?.observation.message;

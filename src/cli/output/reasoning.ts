@@ -2,6 +2,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
+import { formatUserFix } from '../../contracts/learning/user-fix.ts';
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { Question } from '../../contracts/llm/question.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
@@ -50,6 +51,7 @@ export function formatReasoning({ reasoning, summary }: IncidentDetails): string
         ({ cause, action, successes, uses }) => `${action} for ${cause}: recovered ${successes} of ${uses}`,
       ),
     ),
+    ...section('By users', (reasoning?.userFixes ?? []).map(formatUserFix)),
     ...notes.flatMap(({ level, message }) => section(level === 'warning' ? 'Warning' : 'Note', [message])),
   ];
 }

@@ -56,7 +56,8 @@ export const PeriodMetrics = z.strictObject({
   failures: z.int(),
   unknown: z.int(),
   notRun: z.int(),
-  manualFixes: z.int(),
+  /** The attempts in which a user fixed the problem without a plan. They count in no other outcome. */
+  fixedAnotherWay: z.int(),
   autoApproved: z.int(),
   recurrences: z.int(),
   strategiesLearned: z.int(),

@@ -87,6 +87,10 @@ const authors: Partial<Record<ValueSource, StepView['author']>> = {
   human: 'user',
 };
 
+/** Returns who wrote a step's command, or chose its values. */
+export const getAuthor = (step: PlanStep): StepView['author'] =>
+  step.type === 'runbook.step' ? 'runbook' : (authors[step.source] ?? 'mendgate');
+
 function describeStep(step: PlanStep, position: number, context: StepContext): StepView {
   const { userSteps, isOffline } = context;
   const location = getCommandLocation(context);
@@ -105,7 +109,7 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
     title: step.title,
     runBy: isByUser ? 'user' : 'mendgate',
     reason: step.byUser?.reason,
-    author: step.type === 'runbook.step' ? 'runbook' : (authors[step.source] ?? 'mendgate'),
+    author: getAuthor(step),
     effect: step.effect,
     isRepeatable: step.idempotent,
     asked,

@@ -65,7 +65,6 @@ export const EventName = z.enum([
   'outcome_observed',
   'outcome_learned',
   'problem_recurred',
-  'manual_fix_recorded',
   'autonomy_suggested',
   'autonomy_granted',
   'autonomy_revoked',

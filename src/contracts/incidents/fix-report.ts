@@ -17,6 +17,12 @@ export const reportedFixActionId = 'fix.reported';
 /** Whether a plan stands for a fix that a user has made another way. Its diff has the changes that were recorded. */
 export const isReportedFix = ({ action }: Pick<Plan, 'action'>): boolean => action.id === reportedFixActionId;
 
+/** Returns what a user said that they did, if the plan stands for a reported fix. It is untrusted. */
+export const getFixNote = (plan: Plan): string | undefined => (isReportedFix(plan) ? plan.steps[0]?.title : undefined);
+
+/** The cause under which a fix is remembered if its incident had no finding. */
+export const undiagnosedCause = 'undiagnosed';
+
 /** The longer an incident has been closed, the less its measurements say about one fix. */
 const maxClosedSeconds = 3600;
 

@@ -78,7 +78,7 @@ nameSchema({ Reflection }, 'Conclusions from an attempt.');
 
 /** One attempt at a problem: the plan, the human decision and the outcome. */
 export const Episode = Problem.extend({
-  /** The proposal's ID, unless the fix was manual. */
+  /** The proposal's ID. */
   id: z.string(),
   incident: z.string(),
   remediation: z.string().optional(),
@@ -93,14 +93,30 @@ export const Episode = Problem.extend({
   fix: AppliedFix,
   /** The connections that the plan uses. */
   connections: z.array(z.string()).optional(),
-  /** The probability of success that the plan stated. Null for a manual fix. */
+  /** The probability of success that the plan stated. Null if a user fixed the problem another way. */
   confidence: z.number().min(0).max(1).nullable(),
   /** Whether the plan is of a kind that can earn auto-approval. */
   canEarnAutonomy: z.boolean(),
   /** Set if the plan came from the demo's recording of a model. The episode then counts in no strategy or report. */
   isReplayed: z.literal(true).optional(),
-  /** An approver has `edited` a plan by changing its values, and `replaced` it by selecting an alternative. */
-  decision: z.enum(['approved', 'auto_approved', 'rejected', 'edited', 'replaced', 'expired', 'manual']),
+  /**
+   * An approver has `edited` a plan by changing its values, and `replaced` it by selecting an alternative. Nobody approves
+   * a suggested plan, which is `run_by_user`, or a problem that a user has `fixed_another_way`.
+   */
+  decision: z.enum([
+    'approved',
+    'auto_approved',
+    'rejected',
+    'edited',
+    'replaced',
+    'expired',
+    'run_by_user',
+    'fixed_another_way',
+  ]),
+  /** Set if a user ran any of its steps. */
+  isByUser: z.literal(true).optional(),
+  /** The user who reported that, if one did. */
+  ranBy: z.string().optional(),
   comment: z.string().optional(),
   /**
    * `mitigated` means that the symptom ended and its cause remained. `recurred` replaces it or `success` if the problem

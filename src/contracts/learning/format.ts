@@ -65,7 +65,7 @@ export const listLearningMetrics = (report: MetricsReport): KeyMetric[] => [
   [
     'Attempts',
     String(report.episodes),
-    `${report.autoApproved} auto-approved, ${report.notRun} not run, ${report.manualFixes} manual`,
+    `${report.autoApproved} auto-approved, ${report.notRun} not run, ${report.fixedAnotherWay} fixed another way`,
   ],
   ['Recovery rate trend', formatPoints(report.learningVelocity), describeTrend(report.learningVelocityPValue)],
   ['Mean confidence', formatRate(report.meanConfidence), `Off by ${formatRate(report.calibrationError)} on average`],

@@ -21,7 +21,13 @@ export function formatScope(scope: StrategyScope): string {
 }
 
 /** Weighted evidence for and against a strategy's ending the symptom, decayed to the time `at`. */
-export const Weights = z.strictObject({ good: z.number(), bad: z.number(), at: Instant });
+export const Weights = z.strictObject({
+  good: z.number(),
+  /** The part of `good` from fixes that users ran. */
+  byUsers: z.number().optional(),
+  bad: z.number(),
+  at: Instant,
+});
 export type Weights = z.infer<typeof Weights>;
 
 /** Exact totals of episodes. `attempts` is successes + mitigations + failures + unknown; `failures` includes recurrences. */
@@ -63,6 +69,7 @@ export const StrategyUse = z.strictObject({
   cluster: z.string(),
   resource: Resource,
   outcome: z.enum(['recovered', 'mitigated', 'not_recovered', 'unknown']),
+  isByUser: z.literal(true).optional(),
   at: Instant,
 });
 export type StrategyUse = z.infer<typeof StrategyUse>;

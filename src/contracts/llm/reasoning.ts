@@ -5,6 +5,7 @@ import { Triage } from '../incidents/incident.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { Solution } from '../knowledge/graph.ts';
 import type { Reflection } from '../learning/episode.ts';
+import { UserFix } from '../learning/user-fix.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { InvestigationResult } from './investigation.ts';
 
@@ -49,6 +50,8 @@ export const Reasoning = z.strictObject({
   similarFixes: z.array(Citation),
   /** How earlier fixes of the diagnosed causes turned out. */
   solutions: z.array(Solution),
+  /** What users ran for the same cause or resource, most similar first. */
+  userFixes: z.array(UserFix).optional(),
   triage: LlmTriage.optional(),
   investigation: InvestigationResult.pick({ status: true, steps: true }).optional(),
   notes: z.array(ReasoningNote),

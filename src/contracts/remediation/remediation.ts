@@ -37,6 +37,15 @@ nameSchema({ RemediationOutcome }, 'The result of a remediation.');
 export const Recovery = z.enum(['fixed', 'mitigated', 'unrelated']);
 export type Recovery = z.infer<typeof Recovery>;
 
+/** How an incident had ended before a user's request reopened it. */
+const PreviousEnding = z.strictObject({
+  status: z.enum(['recovered', 'escalated', 'closed']),
+  reason: z.string(),
+  remediations: z.array(z.string()),
+  closedAt: Instant.optional(),
+  closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
+});
+
 /** Where a remediation's plans come from. It decides how the next plan is built, but not how a plan is checked or run. */
 export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('finding'), finding: z.string().describe('The finding of the current plan') }),
@@ -46,22 +55,17 @@ export const PlanSource = z.discriminatedUnion('type', [
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
   // "I fixed it another way". The plan has already been carried out, and is only verified.
-  z.strictObject({ type: z.literal('report'), by: z.string().describe('The user who made the fix') }),
+  z.strictObject({
+    type: z.literal('report'),
+    by: z.string().optional().describe('The user who made the fix. Absent if Mendgate noticed the change by itself'),
+    previous: PreviousEnding.optional().describe('A closed incident returns to this if the fix cannot be verified'),
+  }),
   z.strictObject({
     type: z.literal('undo'),
     proposal: z.string().describe('The proposal whose changes are undone'),
     by: z.string().optional().describe('The user who asked for it'),
     reason: z.string().optional(),
-    previous: z
-      .strictObject({
-        status: z.enum(['recovered', 'escalated', 'closed']),
-        reason: z.string(),
-        remediations: z.array(z.string()),
-        closedAt: Instant.optional(),
-        closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
-      })
-      .optional()
-      .describe('How the incident had ended. It returns to this if the undo is rejected or expires'),
+    previous: PreviousEnding.optional().describe('The incident returns to this if the undo is rejected or expires'),
   }),
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;

@@ -208,6 +208,10 @@ export const isSuggested = (plan: {
   finalSteps?: readonly PlanStep[] | undefined;
 }): boolean => plan.steps.length > 0 && [...plan.steps, ...(plan.finalSteps ?? [])].every(isUserStep);
 
+/** Whether a plan only asks for what commands print. It is no fix, so it gets no verdict and uses up no attempt. */
+export const isReadPlan = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
+  steps.length > 0 && steps.every(({ type, effect }) => type === 'command' && effect === 'read_only');
+
 /** Leaves a step to a user. A step that is already a user's keeps its reason. */
 export const leaveToUser = <Step extends Pick<PlanStep, 'byUser'>>(step: Step, reason: string): Step => ({
   ...step,
@@ -217,6 +221,10 @@ export const leaveToUser = <Step extends Pick<PlanStep, 'byUser'>>(step: Step, r
 /** Small values that a step records, such as the URL of a pull request. They are shown to users. */
 export const StepOutput = z.record(z.string(), Json);
 export type StepOutput = z.infer<typeof StepOutput>;
+
+/** Returns the user who has reported running the steps of some operations, if one has. */
+export const findRunner = (operations: readonly { output: StepOutput }[]): string | undefined =>
+  operations.map(({ output }) => output.ranBy).findLast((user) => typeof user === 'string');
 
 /** Whether a step makes a lasting change that cannot be rolled back. */
 export const isIrreversible = ({ effect }: PlanStep): boolean => effect === 'irreversible';

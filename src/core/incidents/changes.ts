@@ -36,10 +36,20 @@ export async function buildChangeReportWrites(
 ): Promise<Write[]> {
   const key = keys.incidentChanges(incident.tenant, incident.id);
   const stored = await loadItem(store, schemas.incidentChanges, key);
-  if (record.probes !== undefined || record.notExamined !== undefined || hasNoScope(incident))
-    return stored ? [deleteItem(stored)] : [];
+  const report = await buildIncidentChanges(store, incident, record);
+  if (report === undefined) return stored ? [deleteItem(stored)] : [];
+  return [upsertItem(schemas.incidentChanges, key, stored, report)];
+}
+
+/** Reports the changes in some evidence that an incident's project may see. Undefined if the evidence can have none. */
+export async function buildIncidentChanges(
+  store: Store,
+  incident: Incident,
+  record: ClusterStateRecord,
+): Promise<ChangeReport | undefined> {
+  if (record.probes !== undefined || record.notExamined !== undefined || hasNoScope(incident)) return undefined;
   const projects = incident.project === undefined ? [] : await listProjects(store, incident.tenant);
-  return [upsertItem(schemas.incidentChanges, key, stored, reportChanges(incident, record, projects))];
+  return reportChanges(incident, record, projects);
 }
 
 /** Nothing links the changes of a cluster to an alert that names nothing in it. A user's report can be about all of it. */

@@ -32,7 +32,7 @@ export async function planFollowUp(
   llm: LlmHandover | undefined,
 ): Promise<FollowUp | undefined> {
   const hasNewState = remediations.some(
-    (item) => item.outcome === 'kept' && item.source.type === 'finding' && !awaitsOtherFault(item),
+    (item) => item.outcome === 'kept' && ['finding', 'report'].includes(item.source.type) && !awaitsOtherFault(item),
   );
   if (!hasNewState && !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value)))
     return undefined;

@@ -39,8 +39,9 @@ export async function buildOutcome(
   const incident = stored.value;
   const origin = fromStep('close-remediation', now);
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
-  const previous = ended.source.type === 'undo' ? ended.source.previous : undefined;
-  // An alert that fired during an undo must be investigated.
+  const { source } = ended;
+  const previous = source.type === 'undo' || source.type === 'report' ? source.previous : undefined;
+  // An alert that fired since the incident was reopened must be investigated.
   if (previous && !incident.dirty && (await needsNoFollowUp(store, ended))) {
     const { remediations, ...ending } = previous;
     const earlier = await loadRemediations(store, { ...incident, remediations });
@@ -51,7 +52,8 @@ export async function buildOutcome(
       { ...ending, isMitigated },
       origin,
     );
-    return combine({ writes: [reconciliation] }, restored);
+    const learned = source.type === 'report' ? [buildFollowUpRow('index', incident, now)] : [];
+    return combine({ writes: [reconciliation, ...learned] }, restored);
   }
   const remediations = (await loadRemediations(store, incident))
     .map(({ value }) => (value.id === ended.id ? ended : value))
@@ -99,8 +101,12 @@ export async function buildOutcome(
   return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }
 
-/** Whether an undo changed nothing, or only removed a temporary fix. Users are told to do that, so it must not page them. */
+/**
+ * Whether an undo changed nothing or only removed a temporary fix, or a fix that was reported late has no verdict. Users
+ * are asked to do these things, so that must not page them.
+ */
 async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome }: Remediation): Promise<boolean> {
+  if (source.type === 'report') return outcome === 'unverified';
   if (outcome === 'rejected' || outcome === 'expired') return true;
   if (source.type !== 'undo' || outcome !== 'unverified' || source.previous?.status !== 'recovered') return false;
   const fix = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, source.proposal));

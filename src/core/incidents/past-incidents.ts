@@ -1,9 +1,12 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
+import { normalizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
+import { getFixNote } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getPlanLabel, getStatusName } from '../../contracts/incidents/lifecycle.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import { listAuthors } from '../../contracts/remediation/remediation.ts';
+import { findRunner, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -44,18 +47,31 @@ export async function indexIncident(
   });
 }
 
+const maxDiffLength = 1000;
+
+/** A command and its output are left out, because a command is shown only as a step, where the guard has judged it. */
+function describeFix(plan: Plan): string[] {
+  const note = getFixNote(plan);
+  if (note === undefined) return [`Proposed fix (${plan.action.id}): ${plan.title}`];
+  const changes = plan.diff === '' ? [] : ['Changes during the incident:', truncateText(plan.diff, maxDiffLength)];
+  return [`Fixed another way: ${note}`, ...changes];
+}
+
 /** Describes an incident from its records. The LLM summary is left out, so that a model never cites it as a fact. */
-function toDocument({ incident, remediations, proposals, decisions }: IncidentDetails) {
+function toDocument({ incident, remediations, proposals, decisions, operations }: IncidentDetails) {
   const { id, cluster, namespace, workload, status } = incident;
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
-  const fixes = remediations.map((remediation) => {
+  const fixes = remediations.flatMap((remediation) => {
     const { reason } = remediation;
     const proposal = proposals.find((candidate) => candidate.id === remediation.proposal);
     if (proposal === undefined) return `Not fixed: ${reason}`;
     const { plan, planHash } = proposal;
+    if (isReadPlan(plan)) return [];
+    const ranBy = findRunner(operations.filter((operation) => operation.proposal === proposal.id));
     return [
       `Cause (${plan.pattern}): ${plan.rootCause}`,
-      `Proposed fix (${plan.action.id}): ${plan.title}`,
+      ...describeFix(plan),
+      ...(ranBy === undefined ? [] : [`Run by: ${ranBy}`]),
       `Outcome (${getPlanLabel(remediation).name}): ${reason}`,
       ...decisions
         .filter((decision) => decision.planHash === planHash && decision.reason)

@@ -195,7 +195,7 @@ export async function buildEnding(
     waitEndsAt: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
-  if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueManualFixCheck(next, stored.rev));
+  if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueFixSearch(next, stored.rev));
   writes.push(
     queueAnnouncement(next, stored.rev, {
       at,
@@ -214,10 +214,10 @@ async function loadAlertSeverity(store: Store, { tenant, id }: Incident): Promis
     .reduce((highest, severity) => (isMoreSevere(severity, highest) ? severity : highest), 'medium');
 }
 
-/** An incident that closes after an escalation was probably fixed by a human. The remediation workflow finds out how. */
-function queueManualFixCheck({ tenant, id: incident, updatedAt: at }: Incident, revision: number): Write {
-  const id = deriveId(incident, 'manual fix', revision);
-  return queueStart({ id, tenant, incident, at, machine: 'remediation', input: { closedAt: at } });
+/** An incident that closes after an escalation was probably fixed by a user. The remediation workflow finds out how. */
+function queueFixSearch({ tenant, id: incident, updatedAt: at, closedAt = at }: Incident, revision: number): Write {
+  const id = deriveId(incident, 'unreported fix', revision);
+  return queueStart({ id, tenant, incident, at, machine: 'remediation', input: { remediation: id, closedAt } });
 }
 
 /** Withdraws pending plans and closes the incident. Throws like `buildCancellation`. */

@@ -2,11 +2,18 @@ import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag, simulatedClusterId, toDataset } from '../../contracts/deployment/simulation.ts';
+import { getFixNote, isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
+import type { AppliedFix, Dataset, Problem } from '../../contracts/learning/episode.ts';
 import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { createsObject, type FieldChange, isIrreversible, listPatches } from '../../contracts/remediation/step.ts';
+import {
+  createsObject,
+  type FieldChange,
+  isIrreversible,
+  isUserStep,
+  listPatches,
+} from '../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue } from '../actions/patch.ts';
@@ -54,13 +61,25 @@ export function getProblem(proposal: Proposal): Problem {
   return toProblem({ ...proposal, isSimulated: proposal.cluster === simulatedClusterId }, String(cause), target);
 }
 
+/** Lists the fields that a user edited on the target of a reported fix. */
+const listEditedFields = (plan: Plan): FieldChange[] =>
+  (isReportedFix(plan) && repeatChange.params.safeParse(plan.action.params).data?.changes) || [];
+
+/** Returns the call that would repeat a plan. A user's edit can be repeated, although no action made it. */
+export const getCall = (plan: Plan): AppliedFix['call'] => ({
+  ...plan.action,
+  ...(listEditedFields(plan).length > 0 && { id: repeatChange.id }),
+  target: plan.target,
+});
+
 /** Returns the name of the strategy that a plan uses. A new version of a runbook inherits neither record nor autonomy. */
 export function getStrategyName(plan: Plan): string {
   if (plan.runbook !== undefined) return `runbook:${plan.runbook.name}@${plan.runbook.version}`;
+  if (listEditedFields(plan).length > 0) return repeatChange.id;
   return isFromLlm(plan) ? `llm:${plan.action.id}` : plan.action.id;
 }
 
-/** Whether Mendgate selected the plan from its own candidates and not as a fallback, no human or LLM supplied a value, it can be undone, and it is no revert. */
+/** Whether Mendgate selected the plan from its own candidates and not as a fallback, no human or LLM supplied a value, Mendgate runs all of it, it can be undone, and it is no revert. */
 export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'plan' | 'hasSuppliedInputs'>): boolean =>
   plan.strategy !== undefined &&
   plan.strategy.reason !== 'remembered' &&
@@ -69,7 +88,7 @@ export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'pla
   !isRevertAction(plan.action.id) &&
   !hasSuppliedInputs &&
   plan.inputs === undefined &&
-  !listAllSteps(plan).some(isIrreversible);
+  !listAllSteps(plan).some((step) => isIrreversible(step) || isUserStep(step));
 
 /** Lists the connections that a plan's steps use. */
 export const listConnections = (plan: Plan): string[] => [
@@ -79,16 +98,16 @@ export const listConnections = (plan: Plan): string[] => [
 ];
 
 /** Identifies field changes, in any order. */
-export const hashChanges = (changes: readonly FieldChange[]): string =>
+const hashChanges = (changes: readonly FieldChange[]): string =>
   hashJson(Object.fromEntries(changes.map(({ path, ...values }) => [path, values])) as Json).slice(0, 20);
 
 /** Identifies what a plan does. Two actions that make the same change have the same hash. */
 export function hashFix(plan: Plan): string {
   const { id, params } = plan.action;
-  const changes = listPatches(plan).flatMap((patch) => patch.changes);
+  const changes = [...listPatches(plan).flatMap((patch) => patch.changes), ...listEditedFields(plan)];
   // A restart has no parameters and writes a different time on every run.
   if (changes.length > 0 && Object.keys(params).length > 0) return hashChanges(changes);
-  return hashJson([id, params, plan.target.name]).slice(0, 20);
+  return hashJson([id, getFixNote(plan) ?? params, plan.target.name]).slice(0, 20);
 }
 
 /** Keeps a strategy with all of its fixes well below the store's item size limit. */
@@ -100,11 +119,11 @@ export function toStoredFix({ title, call, ...fix }: AppliedFix): AppliedFix {
   return { ...fix, title: redactText(title), call: { ...call, params } };
 }
 
-/** Whether someone has overwritten or deleted what a fix wrote. A manual fix has no plan. */
-export function wasUndone({ fix, resource }: Episode, plan: Plan | undefined, cluster: ClusterState): boolean {
-  if (plan?.steps.some((step) => createsObject(step) && cluster.get(step.ref).is === 'absent')) return true;
-  const manual = repeatChange.params.safeParse(fix.call.params).data?.changes ?? [];
-  return (plan ? listPatches(plan) : [{ ref: resource, changes: manual }]).some(({ ref, changes }) => {
+/** Whether someone has overwritten or deleted what a fix wrote. */
+export function wasUndone(plan: Plan, cluster: ClusterState): boolean {
+  if (plan.steps.some((step) => createsObject(step) && cluster.get(step.ref).is === 'absent')) return true;
+  const writes = isReportedFix(plan) ? [{ ref: plan.target, changes: listEditedFields(plan) }] : listPatches(plan);
+  return writes.some(({ ref, changes }) => {
     const found = findTarget({ target: ref, cluster });
     if ('refused' in found) return false;
     const versions = [found.object, redactConfigMap(found.object)];

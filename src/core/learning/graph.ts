@@ -1,6 +1,8 @@
+import { reportedFixActionId } from '../../contracts/incidents/fix-report.ts';
 import type { Solution } from '../../contracts/knowledge/graph.ts';
 import type { Problem } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
+import { commandActionId } from '../../contracts/remediation/command.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { indexes, keys, learningPartition, prefixes } from '../platform/store/keys.ts';
 import { iterateList, listItems } from '../platform/store/read.ts';
@@ -11,7 +13,7 @@ type GraphScope = Pick<Problem, 'tenant' | 'dataset'> & { cause?: string | undef
 
 /** Lists the strategies that have a known result, for one cause or for all, by cause and then by success rate. */
 export async function listSolutions(store: Store, scope: GraphScope): Promise<Solution[]> {
-  const strategies = await listStrategies(store, scope);
+  const strategies = (await listStrategies(store, scope)).filter(({ name }) => !isCatchAll(name));
   return (await Promise.all(strategies.map((strategy) => keepProjectUses(store, strategy, scope.project))))
     .filter(({ counts }) => counts.successes + counts.failures > 0)
     .map(toSolution)
@@ -21,6 +23,10 @@ export async function listSolutions(store: Store, scope: GraphScope): Promise<So
     });
 }
 
+/** Unrelated fixes share these names, so their success rate would mean nothing. */
+const isCatchAll = (name: string): boolean =>
+  [reportedFixActionId, commandActionId].includes(name.replace(/^llm:/, ''));
+
 /** Projects share success rates, but not the incidents and resources behind them. */
 async function keepProjectUses(store: Store, strategy: Strategy, project: string | undefined): Promise<Strategy> {
   if (project === undefined) return strategy;
@@ -29,7 +35,8 @@ async function keepProjectUses(store: Store, strategy: Strategy, project: string
   return { ...strategy, recent: recent.filter((_, index) => incidents[index]?.body.project === project) };
 }
 
-async function listStrategies(store: Store, { tenant, dataset, cause }: GraphScope): Promise<Strategy[]> {
+/** Lists the strategies of one cause or of all, with their records for all resources. */
+export async function listStrategies(store: Store, { tenant, dataset, cause }: GraphScope): Promise<Strategy[]> {
   if (cause !== undefined) {
     const pk = learningPartition(tenant, getScopeId({ dataset, cause }, { level: 'cause' }));
     return (await listItems(store, schemas.strategy, pk, prefixes.strategy)).map(({ value }) => value);

@@ -84,7 +84,7 @@ async function recordRecurrence(
     const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, episode.incident, episode.id));
     // Runbook selection reads no cluster, so it cannot tell whether an action's change is still in place.
     if (cluster === undefined && proposal?.value.plan.runbook === undefined) return { output: false };
-    const wasFixUndone = cluster !== undefined && wasUndone(episode, proposal?.value.plan, cluster);
+    const wasFixUndone = cluster !== undefined && proposal !== undefined && wasUndone(proposal.value.plan, cluster);
     const recurrence = { at: now, incident: incident.id, wasFixUndone };
     return { output: true, ...(await buildRecurrence(store, episode, recurrence, settings, 'plan-remediation')) };
   });

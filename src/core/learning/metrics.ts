@@ -72,7 +72,7 @@ function computeMetrics(sums: Sums): PeriodMetrics {
     failures: get('failures'),
     unknown: get('unknown'),
     notRun: get('notRun'),
-    manualFixes: get('manualFixes'),
+    fixedAnotherWay: get('fixedAnotherWay'),
     autoApproved: get('autoApproved'),
     recurrences: get('recurrences'),
     strategiesLearned: get('strategiesLearned'),

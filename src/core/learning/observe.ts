@@ -1,6 +1,7 @@
 import { median, medianAbsoluteDeviation } from 'simple-statistics';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type Episode, hasEndedSymptom, type Observation, type UsageChange } from '../../contracts/learning/episode.ts';
 import type {
@@ -10,6 +11,7 @@ import type {
   Proposal,
   Remediation,
 } from '../../contracts/remediation/remediation.ts';
+import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
   getFailureMode,
   hasFixFailed,
@@ -18,9 +20,18 @@ import {
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
+import { mayHaveChanged } from '../execution/operations.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import { listAmounts } from './amounts.ts';
-import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections, toStoredFix } from './fixes.ts';
+import {
+  canEarnAutonomy,
+  getCall,
+  getProblem,
+  getStrategyName,
+  hashFix,
+  listConnections,
+  toStoredFix,
+} from './fixes.ts';
 import { getDuration } from './strategies.ts';
 
 /** The records of an attempt that has ended. */
@@ -50,6 +61,7 @@ export function observeAttempt(attempt: Attempt): Episode | undefined {
   const decision = getDecision(attempt);
   if (decision === undefined) return undefined;
   const outcome = getOutcome(attempt);
+  const byUser = listUserOperations(attempt);
   const comment = attempt.request?.replacedBy ? attempt.request.replacedBy.notes : attempt.decision?.reason;
   return {
     ...getProblem(proposal),
@@ -64,23 +76,35 @@ export function observeAttempt(attempt: Attempt): Episode | undefined {
     fix: toStoredFix({
       title: plan.title,
       hash: hashFix(plan),
-      call: { ...plan.action, target: plan.target },
+      call: getCall(plan),
       amounts: listAmounts(plan),
     }),
     connections: listConnections(plan),
-    confidence: plan.confidence,
+    confidence: isReportedFix(plan) ? null : plan.confidence,
     canEarnAutonomy: canEarnAutonomy(proposal),
     ...(attempt.isReplayed && { isReplayed: true }),
     decision,
+    ...(byUser.length > 0 && { isByUser: true, ranBy: findRunner(byUser) }),
     comment: comment && truncateText(redactText(comment), 400),
     outcome,
     observation: buildObservation(attempt, outcome),
   };
 }
 
-function getDecision({ request, proposal, verification }: Attempt): Episode['decision'] | undefined {
-  if (request === undefined) return verification && 'auto_approved';
-  const { status, selectedAlternative } = request;
+/** Lists the operations of the steps that a user has run. */
+const listUserOperations = ({ proposal, operations }: Attempt): OperationRecord[] =>
+  operations.filter((record) => isUserStep(proposal.plan.steps[record.step]) && mayHaveChanged(record));
+
+/** The baseline of a plan with steps for a user is measured before anybody has run them, so it shows nothing. */
+const hasRun = ({ proposal, operations, verification }: Attempt): boolean =>
+  verification !== undefined && (!proposal.plan.steps.some(isUserStep) || operations.some(mayHaveChanged));
+
+function getDecision(attempt: Attempt): Episode['decision'] | undefined {
+  const { request, proposal } = attempt;
+  if (isReportedFix(proposal.plan)) return hasRun(attempt) ? 'fixed_another_way' : undefined;
+  if (request === undefined) return hasRun(attempt) ? 'auto_approved' : undefined;
+  const { kind, status, selectedAlternative } = request;
+  if (kind === 'suggestion' && hasRun(attempt)) return 'run_by_user';
   if (status === 'approved' || status === 'rejected' || status === 'expired') return status;
   if (request.replacedBy !== undefined) return 'edited';
   // Entering the values that a plan asked for is not a vote against it.
@@ -97,7 +121,7 @@ export const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unre
 /** Only evidence counts. A timeout, a lost response or the kill switch says nothing about the fix. */
 function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
-  if (verification === undefined) return 'not_run';
+  if (verification === undefined || !hasRun(attempt)) return 'not_run';
   if (haveSymptomsEnded(verification)) return recoveryOutcomes[remediation.recovery ?? 'fixed'];
   if (remediation.outcome === 'kept' && mayBeMasked(verification)) return 'unknown';
   return hasFixFailed(verification) || hasFailedStep(attempt) ? 'failure' : 'unknown';
@@ -110,12 +134,14 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
   const { incident, remediation, proposal, request, decision, verification, now } = attempt;
   const { workloads, replicas } = proposal.plan.blastRadius;
   const usage = verification?.usage ?? null;
+  // The wait for a user to run a suggested plan takes the place of the wait for an approval.
+  const ranAt = isSuggested(proposal.plan) ? listUserOperations(attempt)[0]?.startedAt : undefined;
   const observation: Observation = {
     message: truncateText(redactText(remediation.reason), 1000),
     seconds: {
       diagnosis: elapsed(incident.openedAt, remediation.openedAt),
-      approval: request === undefined ? 0 : elapsed(request.openedAt, decision?.at),
-      execution: elapsed(verification?.startedAt, verification?.firstCheckAt),
+      approval: request === undefined ? 0 : elapsed(request.openedAt, ranAt ?? decision?.at),
+      execution: elapsed(ranAt ?? verification?.startedAt, verification?.firstCheckAt),
       verification: elapsed(verification?.firstCheckAt, now),
       total: elapsed(incident.openedAt, now),
     },

@@ -6,7 +6,7 @@ import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
-import { addWeights, estimateSuccess, negate, refineEstimate } from './estimate.ts';
+import { addWeights, estimateSuccess, negate, omitUserSuccesses, refineEstimate } from './estimate.ts';
 import { getStrategyName, hashFix } from './fixes.ts';
 import type { History } from './history.ts';
 import { countRecoveries } from './strategies.ts';
@@ -106,20 +106,35 @@ function listEvidence({ cause, namespace, resource, fix }: Records, settings: Le
   );
 }
 
-function assess(candidate: Candidate & { isFallback: boolean }, first: Plan, history: History) {
-  const { plan, records } = candidate;
-  const { strategies, attempts, settings, now } = history;
-  const hasWorkedHere = (records.fix?.weights.good ?? 0) > 0.01;
+type RankedCandidate = Candidate & { isFallback: boolean };
+
+/** Estimates a plan's probability of success from the part of its records that `select` returns. */
+function estimatePlan(
+  { plan, records, isFallback }: RankedCandidate,
+  first: Plan,
+  { settings, now }: History,
+  select: (weights: Weights) => Weights,
+): number {
+  const here = records.fix && select(records.fix.weights);
+  const hasWorkedHere = (here?.good ?? 0) > 0.01;
   const prior =
     plan === first || hasWorkedHere
       ? plan.confidence
       : Math.min(plan.confidence, first.confidence) * alternativeDiscount;
   // How reverts of other changes went says nothing about whether this one is the cause.
-  const evidence = isRevertAction(plan.action.id) ? [] : listEvidence(records, settings);
+  const evidence = isRevertAction(plan.action.id) ? [] : listEvidence(records, settings).map(select);
   const inherited = estimateSuccess(prior, evidence, now, settings);
-  const learned = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
+  const learned = here ? refineEstimate(inherited, here, now, settings) : inherited;
   // Approvers compare these numbers, so a record must not make a fallback look better than the fix.
-  const estimate = candidate.isFallback ? Math.min(learned, plan.confidence) : learned;
+  return isFallback ? Math.min(learned, plan.confidence) : learned;
+}
+
+function assess(candidate: RankedCandidate, first: Plan, history: History) {
+  const { plan, records } = candidate;
+  const { strategies, attempts } = history;
+  const estimate = estimatePlan(candidate, first, history, (weights) => weights);
+  // The confidence can decide an auto-approval, which a fix that a user ran must not earn.
+  const earned = estimatePlan(candidate, first, history, omitUserSuccesses);
   const lastFailure = attempts.findLast(hasFailed);
   const record = describeRecord(records);
   const strategy: StrategyChoice = {
@@ -135,7 +150,7 @@ function assess(candidate: Candidate & { isFallback: boolean }, first: Plan, his
     plan.basis,
   ].join('; ');
   // Rounding down keeps an estimate from reaching a threshold that it is below.
-  const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
+  const confidence = strategies.some(hasHistory) ? Math.floor(earned * 100 + 1e-6) / 100 : plan.confidence;
   return { plan: { ...plan, strategy, basis, confidence }, estimate };
 }
 

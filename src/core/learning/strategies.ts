@@ -104,7 +104,9 @@ export function getContribution(episode: Episode, previous: Episode | undefined)
   const counts = addCounts(countEpisode(episode), previous ? countEpisode(previous) : noCounts, -1);
   // Selecting an alternative says nothing about whether this plan would work. The alternative gets its own record.
   const declines = episode.decision === 'replaced' ? 0 : counts.rejections + counts.edits;
-  const weights = { good: countRecoveries(counts), bad: counts.failures + declines * rejectionWeight, at };
+  const good = countRecoveries(counts);
+  const bad = counts.failures + declines * rejectionWeight;
+  const weights = { good, ...(episode.isByUser && { byUsers: good }), bad, at };
   const problem = { tenant, dataset, cause, cluster, resource };
   return { episode, counts, change: { problem, fix: fix.hash, weights } };
 }
@@ -137,7 +139,7 @@ export function applyContribution(
 ): Strategy {
   const { episode, counts, change } = contribution;
   const duration = countRecoveries(counts) > 0 ? getDuration(episode) : undefined;
-  const connections = countRecoveries(counts) > 0 ? (episode.connections ?? []) : [];
+  const connections = countRecoveries(counts) > 0 && !episode.isByUser ? (episode.connections ?? []) : [];
   const counted: Strategy = {
     ...strategy,
     version: strategy.version + Number(hasWeight(change.weights)),
@@ -153,10 +155,10 @@ export function applyContribution(
 }
 
 function updateUses(uses: readonly StrategyUse[], { episode, counts }: Contribution): StrategyUse[] {
-  const { id, incident, cluster, resource, at } = episode;
+  const { id, incident, cluster, resource, isByUser, at } = episode;
   const verdict = hasFailed(episode) ? 'not_recovered' : 'recovered';
   const outcome = episode.outcome === 'unknown' || episode.outcome === 'mitigated' ? episode.outcome : verdict;
-  const use: StrategyUse = { episode: id, incident, cluster, resource, outcome, at };
+  const use: StrategyUse = { episode: id, incident, cluster, resource, outcome, ...(isByUser && { isByUser }), at };
   return counts.attempts > 0
     ? [use, ...uses].slice(0, maxUses)
     : uses.map((item) => (item.episode === id ? use : item));

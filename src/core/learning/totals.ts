@@ -13,9 +13,11 @@ export const bucketCount = 10;
 /** An API caller can name any cause. This bounds the item's size: further causes count only in the sums. */
 const maxCausesPerDay = 500;
 
-/** Whether Mendgate ran the fix and knows the result. Manual fixes are recorded only if they work, so they would bias rates. */
+const isFromPlan = ({ decision }: Episode): boolean => decision !== 'fixed_another_way';
+
+/** Whether a plan ran, and its result is known. The rates are about Mendgate's plans, so a user's own fix is left out. */
 export const hasVerdict = (episode: Episode): boolean =>
-  episode.decision !== 'manual' && (hasEndedSymptom(episode) || hasFailed(episode));
+  isFromPlan(episode) && (hasEndedSymptom(episode) || hasFailed(episode));
 
 /** Adds `terms` to `sums` in place, or subtracts them if `sign` is -1. */
 export function addSums(sums: Sums, terms: Sums, sign = 1): void {
@@ -27,9 +29,9 @@ const getTerms = (episode: Episode): Sums => ({
   successes: Number(hasVerdict(episode) && episode.outcome === 'success'),
   mitigations: Number(episode.outcome === 'mitigated'),
   failures: Number(hasVerdict(episode) && hasFailed(episode)),
-  unknown: Number(episode.outcome === 'unknown'),
+  unknown: Number(isFromPlan(episode) && episode.outcome === 'unknown'),
   notRun: Number(episode.outcome === 'not_run'),
-  manualFixes: Number(episode.decision === 'manual'),
+  fixedAnotherWay: Number(!isFromPlan(episode)),
   autoApproved: Number(episode.decision === 'auto_approved'),
   recurrences: Number(episode.recurrence !== undefined),
   strategiesLearned: Number(episode.learned?.isNewStrategy === true),

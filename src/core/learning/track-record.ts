@@ -75,7 +75,8 @@ function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): str
   if (fixes.some((fix) => fix.last?.worked === false && fix.hash === hashFix(proposal.plan)))
     return 'this fix failed here the last time';
   if (results.at(-1) === false) return 'this strategy failed, recurred or was declined here the last time';
-  if (recent[0]?.outcome === 'unknown') return 'the result of its last run here is unknown';
+  const last = recent.find(({ isByUser, outcome }) => !isByUser || outcome === 'unknown');
+  if (last?.outcome === 'unknown') return 'the result of its last run here is unknown';
   const runs = recent.filter(({ at }) => secondsBetween(at, proposal.createdAt) < 86_400).length;
   return runs >= maxRunsPerDay ? `this strategy has already run here ${runs} times in 24 hours` : undefined;
 }

@@ -1,5 +1,6 @@
 import { compareByTime } from '../../contracts/common/time.ts';
 import { isRecordingOf } from '../../contracts/llm/recording.ts';
+import { isReadPlan } from '../../contracts/remediation/step.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { getProblem, getStrategyName, isSimulatedIncident } from '../learning/fixes.ts';
@@ -25,6 +26,7 @@ export const observeOutcome = defineStep({
       // A submitter must not be able to change the record of Mendgate's own strategies.
       if (context.proposal.value.submission) return { output: { verdict: 'none' } };
       if (context.remediation.value.source.type === 'undo') return { output: { verdict: 'none' } };
+      if (isReadPlan(context.proposal.value.plan)) return { output: { verdict: 'none' } };
       const key = keys.episode(tenant, incident, context.proposal.value.id);
       if (await store.get(key)) return { output: { verdict: 'observed' } };
       const episode = observeAttempt(await loadAttempt(store, context, now));

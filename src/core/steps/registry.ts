@@ -20,7 +20,7 @@ import { planRunbook } from './plan-runbook.ts';
 import { proveEdit } from './prove-edit.ts';
 import { readDecision } from './read-decision.ts';
 import { recheckRecovery } from './recheck-recovery.ts';
-import { recordManualFix } from './record-manual-fix.ts';
+import { recordReportedFix } from './record-reported-fix.ts';
 import { reflect } from './reflect.ts';
 import { replan } from './replan.ts';
 import { retrieveKnowledge } from './retrieve-knowledge.ts';
@@ -33,6 +33,7 @@ import { suggestEdit } from './suggest-edit.ts';
 import { triageIncident } from './triage-incident.ts';
 import { triageWithLlm } from './triage-with-llm.ts';
 import { verifyRecovery } from './verify-recovery.ts';
+import { verifyUnreportedFix } from './verify-unreported-fix.ts';
 import { waitForApproval } from './wait-for-approval.ts';
 import { watchUserSteps } from './watch-user-steps.ts';
 
@@ -70,7 +71,8 @@ export const workflowSteps = [
   suggestEdit,
   proveEdit,
   learn,
-  recordManualFix,
+  recordReportedFix,
+  verifyUnreportedFix,
   closeRemediation,
   recheckRecovery,
   learnLateFailure,

@@ -3,6 +3,7 @@ import { formatCount } from '../../contracts/common/text.ts';
 import type { Reasoning } from '../../contracts/llm/reasoning.ts';
 import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../incidents/proposals/citations.ts';
 import { hasExecutableFix } from '../incidents/relevant-findings.ts';
+import { recallUserFixes } from '../incidents/reported-fixes/recall.ts';
 import { buildFailureNote, StepInput } from '../incidents/workflow-state.ts';
 import { getDataset } from '../learning/fixes.ts';
 import { listSolutions } from '../learning/graph.ts';
@@ -42,7 +43,12 @@ export const retrieveKnowledge = defineStep({
     const solutions = await Promise.all(
       listCauses(value).map(({ id }) => listSolutions(store, { tenant, dataset, cause: id, project: value.project })),
     );
-    const reasoning: Reasoning = { ...retrieved, solutions: solutions.flat() };
+    const userFixes = (await recallUserFixes(store, value)).map(({ fix }) => fix);
+    const reasoning: Reasoning = {
+      ...retrieved,
+      solutions: solutions.flat(),
+      ...(userFixes.length > 0 && { userFixes }),
+    };
     const chunks = listCitations(reasoning).map(({ chunk }) => chunk);
     const detail = { chunks, message: `found ${formatCount(chunks.length, 'related passage')}` };
     const key = keys.reasoning(tenant, incident);

@@ -9,7 +9,7 @@ import { templateKinds } from './workload.ts';
 /** Repeats a change that a human made to a workload. Only learning proposes it, so it is not in the catalog. */
 export const repeatChange: Action<{ changes: FieldChange[] }> = {
   id: 'workload.repeat-change',
-  title: 'Repeat a manual fix',
+  title: "Repeat a user's fix",
   risk: 'medium',
   group: 'workloads',
   rules: templateKinds.map((kind) => ({ kind, verbs: ['patch'] })),
@@ -20,9 +20,9 @@ export const repeatChange: Action<{ changes: FieldChange[] }> = {
     const found = findTarget(context);
     if ('refused' in found) return found;
     if (!changes.every(({ path, before }) => hasFieldValue(found.object, path, before)))
-      return { refused: `${formatResource(target)} no longer has the values that the manual fix replaced` };
+      return { refused: `${formatResource(target)} no longer has the values that the user's fix replaced` };
     return {
-      title: `Repeat the manual fix of ${target.name}`,
+      title: `Repeat a user's fix of ${target.name}`,
       solution: 'Make the change that a user made the last time. It may include unrelated edits, so check the diff.',
       writes: [{ verb: 'patch', object: found.object, changes }],
     };

@@ -25,6 +25,8 @@ export interface CheckContext {
   ports: Pick<Ports, (typeof verifierPorts)[number]>;
   proposal: Proposal;
   now: Instant;
+  /** Set if `now` is in the past, and the state comes from the evidence of that time. */
+  isReplayed?: true;
   /** Reads the plan's cluster. The checks of one round share its reads. */
   cluster: StateReader;
   /** Reads the AWS resources that the plan is about. Repeated calls share one read. */

@@ -22,13 +22,17 @@ import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
 import { loadVerifications } from '../remediation.ts';
 import { hasMitigation, isExecuting, isFailedUndo } from '../status.ts';
 
-type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'> & {
+/** The records that decide what a user can ask for. */
+export type ControlRecords = Pick<
+  IncidentRecords,
+  'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'
+> & {
   /** By proposal ID. */
   verifications: ReadonlyMap<string, Verification>;
 };
 
 /** Loads the records that an incident's controls are derived from. */
-export async function loadControlRecords(store: Store, incident: Incident): Promise<Records> {
+export async function loadControlRecords(store: Store, incident: Incident): Promise<ControlRecords> {
   const load = async <T>(schema: ItemSchema<T>, prefix: string) =>
     (await loadItems(store, schema, incidentPartition(incident.tenant, incident.id), prefix)).map(({ value }) => value);
   const operations = await load(schemas.operation, prefixes.operation);
@@ -67,7 +71,7 @@ export const awaitsChoice = (
   incident.remediations.includes(id);
 
 /** Lists what an approver can ask for. Live state can still rule a request out. */
-export function listControls(records: Records): Control[] {
+export function listControls(records: ControlRecords): Control[] {
   if (records.incident.mergedInto !== undefined) return [];
   const controls = [
     ...records.proposals.flatMap((proposal) =>
@@ -81,7 +85,7 @@ export function listControls(records: Records): Control[] {
     : controls;
 }
 
-function listProposalControls(records: Records, proposal: Proposal): Control['type'][] {
+function listProposalControls(records: ControlRecords, proposal: Proposal): Control['type'][] {
   const { incident, remediations, operations, verifications } = records;
   const { id, plan } = proposal;
   if (plan.action.id === undoActionId) return [];
@@ -114,7 +118,7 @@ const identifyCall = ({ id, target, params }: ActionCall, object: Target): strin
   deriveId(id, toTargetKey(target ?? object), hashJson(params));
 
 /** Lists the calls of the current diagnosis that are planned if a user asks. */
-export function listRequestableCalls(records: Records): RequestableCall[] {
+export function listRequestableCalls(records: ControlRecords): RequestableCall[] {
   const { incident, findings, remediations } = records;
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
   const isMitigated = incident.status === 'recovered' && hasMitigation(current);
@@ -145,7 +149,7 @@ export function listRequestableCalls(records: Records): RequestableCall[] {
 }
 
 /** Lists the IDs of the calls whose plans are pending or in effect. */
-function listPlannedCalls({ remediations, proposals, operations }: Records): string[] {
+function listPlannedCalls({ remediations, proposals, operations }: ControlRecords): string[] {
   const isPending = ({ id }: Proposal) => remediations.some((item) => item.proposal === id && item.status !== 'ended');
   return proposals
     .filter((proposal) => isPending(proposal) || listAppliedSteps(proposal, operations).length > 0)
@@ -164,7 +168,10 @@ const missing: Record<Control['type'], string> = {
  *
  * @throws MendgateError `Conflict` if there is none, or `InvalidInput` if there are several.
  */
-export function selectControl(records: Records, { type, id = '' }: PlanRequest | StopVerificationRequest): Control {
+export function selectControl(
+  records: ControlRecords,
+  { type, id = '' }: PlanRequest | StopVerificationRequest,
+): Control {
   const matches = listControls(records).filter((control) => control.type === type && control.id.startsWith(id));
   const [match] = matches;
   if (match === undefined)

@@ -2,6 +2,7 @@ import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
+import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
 import { getPlanLabel, hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
@@ -43,13 +44,12 @@ export function describeAttempts(facts: OverviewFacts): string[] {
       name: `"${proposal.plan.title}"`,
     };
     const sentences = attempt.operations.some(mayHaveChanged) ? describeRun(attempt) : describeNotRun(attempt);
+    const note = getFixNote(proposal.plan);
+    if (note !== proposal.plan.title) sentences.push(quote(attempt, note && `Their note: ${note}`));
     sentences.push(...own.filter(isFinal).flatMap((record) => describeFinalStep(attempt, record)));
     return { at: proposal.createdAt, text: sentences.filter(Boolean).join(' ') };
   });
-  const manualFixes = (facts.episodes ?? [])
-    .filter(({ decision }) => decision === 'manual')
-    .map(({ at, fix }) => ({ at, text: `A manual change was recorded as the fix: "${fix.title}".` }));
-  return [...attempts, ...manualFixes].sort(compareByTime).flatMap(({ text }) => text || []);
+  return attempts.sort(compareByTime).flatMap(({ text }) => text || []);
 }
 
 type Sentences = (string | false | undefined)[];

@@ -9,6 +9,7 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { recallUserFixes } from '../reported-fixes/recall.ts';
 import { emptyReasoning } from './citations.ts';
 
 /** Loads what a model is told besides the evidence: the alerts, retrieved documents, and what was tried before. */
@@ -31,6 +32,7 @@ export async function loadBackground(store: Store, incident: Incident): Promise<
     alerts: alerts.map(({ value }) => value.alert),
     alertQueries,
     knowledge: { ...(retrieved?.value ?? emptyReasoning), solutions },
+    userFixes: await recallUserFixes(store, incident),
     hint: incident.correction?.likelyCause,
     spentFixes,
   };

@@ -11,7 +11,7 @@ interface Description extends Pick<Remediation, 'isRequested'> {
   /** What was diagnosed. Defaults to the plan's target and pattern. */
   problem?: { object: Resource; cause: { id: string } };
   /** Set if the remediation does not start with planning. */
-  progress?: Pick<Remediation, 'status' | 'reason'>;
+  progress?: Partial<Pick<Remediation, 'status' | 'outcome' | 'reason' | 'endedAt'>>;
   /** Added to the `plan_created` entry. */
   detail?: AuditEntryDraft['detail'];
 }

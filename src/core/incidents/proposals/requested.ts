@@ -58,13 +58,16 @@ export async function buildRequestedStart(
 ): Promise<Transition> {
   const { remediation, execution, by, reason, input, isAlreadyMade } = request;
   refuseIfErased(stored.value);
-  const { tenant, id, status, investigation } = stored.value;
+  const { tenant, id, status, investigation, openedAt } = stored.value;
   const { at } = origin;
+  // A fix that has been made answers the investigation that is under way.
+  const startedAt = isAlreadyMade ? (investigation?.startedAt ?? openedAt) : at;
   const incident: Incident = {
     ...stored.value,
     status: isAlreadyMade ? 'running' : 'open',
     reason,
-    investigation: { number: (investigation?.number ?? 1) + 1, execution, startedAt: at },
+    investigation: { number: (investigation?.number ?? 1) + 1, execution, startedAt },
+    review: undefined,
     remediations: [remediation],
     updatedAt: at,
     closedAt: undefined,

@@ -6,6 +6,7 @@ import { type Instant, secondsBetween } from '../../../contracts/common/time.ts'
 import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
+import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
 import { attemptLabels, getStatusName, hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
@@ -160,17 +161,16 @@ function describePlans({ proposals, operations, episodes = [] }: IncidentDetails
   const plans = proposals.toSorted((a, b) => secondsBetween(b.createdAt, a.createdAt) || a.attempt - b.attempt);
   const blocks = plans.flatMap(({ id, plan, status }, index) => {
     const episode = episodes.find((item) => item.id === id);
+    const note = getFixNote(plan);
     const outcome = episode ? [`Outcome: ${attemptLabels[episode.outcome].name} (${episode.observation.message})`] : [];
     const own = operations.filter(({ proposal }) => proposal === id);
     const progress = describeRunners(plan, own) ?? (isSuggested(plan) ? `suggested, not run (${status})` : status);
     return [
       `### Plan ${index + 1}: ${escapeText(plan.title)}`,
-      formatList([`Status: ${progress}`, `Basis: ${plan.basis}`, ...outcome]),
+      formatList([`Status: ${progress}`, `Basis: ${plan.basis}`, ...(note ? [`Note: ${note}`] : []), ...outcome]),
       formatDiff(plan.diff),
     ];
   });
-  for (const { fix, observation } of episodes.filter(({ decision }) => decision === 'manual'))
-    blocks.push(`### Manual fix: ${escapeText(fix.title)}`, escapeText(observation.message));
   return blocks.length > 0 ? blocks : ['No fix was proposed.'];
 }
 

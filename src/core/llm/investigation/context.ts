@@ -17,6 +17,7 @@ import { type CitedLine, formatWithDiff } from '../../../contracts/diagnosis/evi
 import { formatWithResource } from '../../../contracts/diagnosis/observation.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
 import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
 import { addsText } from '../../diagnosis/changes/added-text.ts';
 import { hasEffect } from '../../diagnosis/changes/field-weight.ts';
@@ -44,6 +45,7 @@ import { MetricType, renderSignals } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
 import { joinLines, renderEvents, renderPods, renderReplicas } from './render.ts';
 import { describeSpentFixes } from './spent-fixes.ts';
+import { describeUserFixes } from './user-fixes.ts';
 
 /** What an incident adds to the cluster evidence. The CLI has only the alerts. */
 export interface Background {
@@ -51,6 +53,7 @@ export interface Background {
   alertQueries?: readonly AlertQuery[];
   /** What a user thinks is the cause. */
   hint?: string | undefined;
+  userFixes?: readonly RecalledFix[];
   spentFixes?: readonly SpentFix[];
   knowledge?: Pick<Reasoning, 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
 }
@@ -79,6 +82,7 @@ export async function collectInitialObservations(context: ToolContext, backgroun
     ...describeCandidates(subject),
   ];
   const knowledge = [
+    ...describeUserFixes(background.userFixes ?? [], sendLogs),
     ...describeKnowledge(background, sendLogs),
     ...describeSpentFixes(background.spentFixes ?? [], sendLogs),
   ];

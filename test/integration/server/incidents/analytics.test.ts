@@ -42,7 +42,7 @@ test('metrics match a manual calculation', async () => {
     buildEpisode('d', { confidence: 0.6 }),
     buildEpisode('e', { outcome: 'unknown' }),
     buildEpisode('f', { outcome: 'not_run', decision: 'rejected' }),
-    buildEpisode('g', { decision: 'manual', confidence: null }),
+    buildEpisode('g', { decision: 'fixed_another_way', confidence: null }),
     buildEpisode('too-old', { at: addSeconds(now, -30 * 86_400), cause: 'old' }),
     buildEpisode('other-tenant', { tenant: 'other' }),
     buildEpisode('other-dataset', { dataset: 'demo' }),

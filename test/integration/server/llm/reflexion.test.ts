@@ -131,7 +131,7 @@ test('the export of a later incident has what the failed fixes have shown', asyn
   expect(offline.stdout).toContain('Memory leak: larger limits fill up too');
 });
 
-test('escalates with all three attempts, then offers the manual fix, never without approval', async () => {
+test("escalates with all three attempts, then offers a user's fix, never without approval", async () => {
   const server = await startTestServer({ config: configure({ mode: 'autonomous' }) });
   const failed = await runOutage(server, '900Mi');
   expect(failed).toMatchObject({ asked: ['128Mi', '256Mi', '512Mi'], success: false, requiresHuman: true });
@@ -146,8 +146,10 @@ test('escalates with all three attempts, then offers the manual fix, never witho
   expect(overview).not.toHaveProperty('confidence');
   await setLimit(server, '1Gi');
   await post(server, `incidents/${failed.id}/commands`, { command: 'close', reason: 'fixed by hand' });
-  await server.until('the manual fix', async () =>
-    server.published.find(({ event }) => event === 'manual_fix_recorded'),
+  await server.until('the verdict on the fix', async () =>
+    server.published.find(
+      ({ event, detail }) => event === 'outcome_learned' && detail.strategy === 'workload.repeat-change',
+    ),
   );
 
   const next = await runOutage(server, '900Mi', { thread: 'b' });

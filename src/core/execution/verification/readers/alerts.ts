@@ -58,14 +58,19 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   };
 }
 
-/** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
+/**
+ * A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. If
+ * only alerts show the result of a plan, they must last the window that its targets otherwise would.
+ */
 function measureAlert(
-  { incident, now }: Round,
+  { incident, proposal, windowSeconds, now }: Round,
   { alert, noData, resolvedAt = noData?.since }: AlertRecord,
   name: string,
 ): Sample {
   if (resolvedAt === undefined)
     return { is: 'bad', message: `${name} is still firing in ${getSourceTitle(alert.source)}` };
+  if (proposal.plan.verification.type === 'alerts' && secondsBetween(resolvedAt, now) < windowSeconds)
+    return { is: 'pending', message: `${name} must stay resolved for ${formatDuration(windowSeconds)}` };
   const { flapping, refiredAt = [] } = incident;
   const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
   if (!flapping || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };

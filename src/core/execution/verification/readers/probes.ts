@@ -39,7 +39,8 @@ export async function readPlanProbes(round: Round): Promise<TargetReading | unde
 
 /** Runs the probes that the `probes.verify` setting lists for a plan's target, and those that the plan adds. */
 export async function readConfiguredProbes(round: Round): Promise<Indicator[]> {
-  const probes = await listExtraProbes(round);
+  // A probe shows only the present.
+  const probes = round.isReplayed ? [] : await listExtraProbes(round);
   if (probes.length === 0) return [];
   const { target: resource } = round.proposal.plan;
   const definition = {

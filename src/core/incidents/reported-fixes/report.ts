@@ -10,12 +10,12 @@ import { assertCoversPlan } from '../../platform/access/tenancy/plans.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
+import { loadControlRecords } from '../controls/list.ts';
 import { createProposal } from '../proposals/create-proposal.ts';
 import { openRemediation } from '../proposals/open-remediation.ts';
-import { buildReportedPlan } from '../proposals/reported-fix.ts';
 import { buildRequestedStart } from '../proposals/requested.ts';
 import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
-import { loadControlRecords } from './list.ts';
+import { buildReportedPlan } from './plan.ts';
 
 /**
  * Records a user's claim to have fixed an incident another way. It withdraws the pending plans, and starts a remediation
@@ -39,9 +39,9 @@ export async function buildFixReport(
   if (note === '') throw new MendgateError('InvalidInput', 'the note is empty', 'Say what you did.');
 
   const incident = stored.value;
-  const { tenant, id } = incident;
+  const { tenant, id, status, remediations, closedAt, closedAs } = incident;
   const records = await loadControlRecords(store, incident);
-  const pending = records.remediations.filter(({ status }) => status !== 'ended');
+  const pending = records.remediations.filter((item) => item.status !== 'ended');
   const isRepeat = pending.some(
     ({ source, proposal }) =>
       source.type === 'report' &&
@@ -60,20 +60,22 @@ export async function buildFixReport(
   for (const { proposal } of pending) await assertCoversPlan(store, approver.value, { tenant, incident: id, proposal });
 
   const remediation = deriveId(id, 'report', stored.rev);
-  const plan = buildReportedPlan(records, user.id, note);
+  const plan = buildReportedPlan(records, { by: user.id, note });
   const proposal = createProposal(
     { incident, remediation, now: origin.at },
     { plan, isSimulated: isSimulatedIncident(incident) },
   );
   const reason = `${user.id} fixed it another way`;
   const start = { remediation, execution: remediation, reason, input: { isReported: true } };
+  const previous =
+    status === 'closed' ? { status, reason: incident.reason, remediations, closedAt, closedAs } : undefined;
   return combine(
     { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'fix_reported', proposal.id, { message: note })] },
     await buildRequestedStart(store, stored, { ...start, by: user.id, isAlreadyMade: true }, origin),
     // A running remediation is not withdrawn when the alerts resolve.
     openRemediation(
       origin,
-      { type: 'report', by: user.id },
+      { type: 'report', by: user.id, previous },
       { ...proposal, status: 'executed' },
       { progress: { status: 'running', reason } },
     ),
