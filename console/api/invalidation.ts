@@ -16,6 +16,9 @@ const approvalEvents: ReadonlySet<string> = new Set<EventName>([
   'plan_invalidated',
   'question_answered',
   'alternative_selected',
+  'steps_taken',
+  'steps_reported',
+  'steps_observed',
 ]);
 /** Above this number of changed incidents, fetching a whole page is cheaper. */
 const maxIndividualFetches = 8;

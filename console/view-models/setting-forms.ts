@@ -35,7 +35,7 @@ export const formatMatcher = ({ cluster, namespace, name }: ResourceMatcher): st
 /** Says what keeps a rule from approving plans automatically, if a setting does. */
 export function describeOverruling(policy: Policy, { mode, overrides }: AutonomySettings): string | undefined {
   if (mode === 'assistant')
-    return 'The operating mode is Assistant, which overrules these rules: plans are only drafted, unless an exception sets another mode.';
+    return 'The operating mode is Assistant, which overrules these rules: every plan is suggested for a user to run, unless an exception sets another mode.';
   if (policy.resolution_requires_approval)
     return 'Approval is required for every plan, which overrules these rules. Change that under Bands and their flags.';
   const places = overrides.filter((item) => item.mode === 'assistant').map(formatMatcher);
