@@ -6,7 +6,7 @@ import { findPage } from './pages.ts';
 import { usePreference } from './preferences.ts';
 import { canApprove, useCurrentUser } from './session.ts';
 
-const alertTitle = 'New approval request';
+const alertTitle = 'New pending plan';
 const flashIntervalMs = 1000;
 const tone = { frequency: 800, gain: 0.1, seconds: 0.2 };
 

@@ -7,7 +7,10 @@ import { SettingList } from '../settings/setting-list.tsx';
 import { addOverride, formatMatcher, validateExactName } from '../view-models/setting-forms.ts';
 
 const modes: Record<OperatingMode, { label: string; description: string }> = {
-  assistant: { label: 'Assistant', description: 'Mendgate runs no plan. It suggests the commands to a user, and checks the result.' },
+  assistant: {
+    label: 'Assistant',
+    description: 'Mendgate runs no plan. It suggests the commands to a user, and checks the result.',
+  },
   supervised: { label: 'Supervised', description: 'A plan needs approval, unless something on this page waives it.' },
   autonomous: {
     label: 'Autonomous',

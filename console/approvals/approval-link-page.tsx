@@ -13,13 +13,13 @@ import { DemoBanner } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { LoadError, LoadingSkeleton } from '../components/section.tsx';
 import { EmailApproval } from './email-approval.tsx';
+import { linkRefetchIntervalMs } from './linked-request.ts';
 
 const subscribeToHash = (onChange: () => void) => {
   addEventListener('hashchange', onChange);
   return () => removeEventListener('hashchange', onChange);
 };
 const getLinkToken = (): string => location.hash.slice(1);
-const refetchIntervalMs = 10_000;
 
 /**
  * Landing page for approval links in emails. Opening it changes nothing: a decision requires the recipient to sign in
@@ -33,7 +33,7 @@ export function ApprovalLinkPage(): ReactNode {
     queryKey: queryKeys.link(link),
     queryFn: ({ signal }) => api.call('open-link', { body: { link }, signal }),
     enabled: link !== '' && site.data !== undefined,
-    refetchInterval: ({ state }) => (state.status === 'error' ? false : refetchIntervalMs),
+    refetchInterval: ({ state }) => (state.status === 'error' ? false : linkRefetchIntervalMs),
   });
   const { items } = useNotifications();
   return (

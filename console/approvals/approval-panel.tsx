@@ -2,13 +2,12 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
-import { DecisionView } from '../plan/decision-view.tsx';
+import { RequestView } from '../plan/request-view.tsx';
 import { isBarredAuthor } from '../view-models/approvals.ts';
 
 interface ApprovalPanelProps {
@@ -19,20 +18,21 @@ interface ApprovalPanelProps {
   children?: ReactNode;
 }
 
-/** Shows a pending approval request with its plan, open question, expiry and decision buttons. */
+/** Shows an open request with its plan, open question, expiry and answers. */
 export function ApprovalPanel({ approvalRequest, isInIncident, children }: ApprovalPanelProps): ReactNode {
   const me = useCurrentUser();
-  const { plan, blocker } = approvalRequest;
+  const { plan, blocker, userSteps } = approvalRequest;
   const omitted = isInIncident && { severity: undefined, blocker: undefined, earlierAttempts: undefined };
   const isAuthor = isBarredAuthor(approvalRequest, me.id);
   const hasApproved = approvalRequest.approvals.includes(me.id);
   return (
-    <section className={`mg-approval mg-risk mg-risk-${getPlanRisk(plan)}`} aria-label="Pending approval">
+    <section className="mg-approval mg-plan" aria-label={userSteps ? 'Steps to run' : 'Pending approval'}>
       <PlanChangedAlert planHash={approvalRequest.planHash} />
-      <DecisionView
+      <RequestView
         isWide
-        context={{ ...approvalRequest, ...omitted }}
-        diffLabel="Change to approve"
+        approvalRequest={{ ...approvalRequest, ...omitted }}
+        me={me}
+        diffLabel={userSteps ? 'Proposed change' : 'Change to approve'}
         title={
           <RouterLink href={`/incidents/${approvalRequest.incident}`} fontSize="heading-m">
             <InlineText text={plan.title} />
@@ -47,10 +47,10 @@ export function ApprovalPanel({ approvalRequest, isInIncident, children }: Appro
           {approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
         </Box>
         {!canApprove(me) ? (
-          <Box color="text-body-secondary">Only approvers and owners can approve or reject plans.</Box>
+          <Box color="text-body-secondary">Only approvers and owners can act on a plan.</Box>
         ) : (
           <>
-            {isAuthor && !blocker && (
+            {isAuthor && !blocker && !userSteps && (
               <Box color="text-body-secondary">
                 You {approvalRequest.askedBy ? 'asked for' : 'submitted'} this plan, so another user must approve it.
               </Box>

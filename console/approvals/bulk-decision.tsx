@@ -8,7 +8,6 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
-import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -76,7 +75,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
         )}
         <ul className="mg-plan-list">
           {requests.map((request) => (
-            <li key={request.id} className={`mg-risk mg-risk-${getPlanRisk(request.plan)}`}>
+            <li key={request.id} className="mg-plan">
               <DecisionView
                 context={request}
                 title={<Box variant="h3">{toDisplayLine(request.plan.title, 160)}</Box>}

@@ -9,20 +9,23 @@ import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
 import { capitalize, toSentence } from '../../src/contracts/common/text.ts';
+import { isStale } from '../../src/contracts/decision/steps.ts';
 import { getPlanLabel, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { canApprove } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
 import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
+import { LoadError } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
-import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
+import { RequestView } from '../plan/request-view.tsx';
 import { SignInButtons } from '../sign-in/sign-in-prompt.tsx';
 import { isBarredAuthor } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
+import { useLinkedRequest } from './linked-request.ts';
 
 interface EmailApprovalProps {
   details: OpenLinkResponse;
@@ -34,8 +37,9 @@ interface EmailApprovalProps {
 
 /** Mobile-friendly view of an approval request opened from an email link. */
 export function EmailApproval(props: EmailApprovalProps): ReactNode {
-  const { details } = props;
-  const { approvalRequest, incident, overview, finding } = details;
+  const { details, me } = props;
+  const { incident, overview, finding } = details;
+  const { approvalRequest, isComplete, query } = useLinkedRequest(details, me);
   return (
     <SpaceBetween size="m">
       <Container
@@ -64,11 +68,12 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
         <SpaceBetween size="s">
           <RequestStatus details={details} />
           {details.open && <Message text={overview.what} />}
-          <DecisionView context={approvalRequest} />
-          {details.open && props.me !== undefined && (
+          <RequestView approvalRequest={approvalRequest} me={(isComplete && me) || undefined} />
+          {query.error && <LoadError label="The command" error={query.error} retry={() => void query.refetch()} />}
+          {details.open && (me === null || (me && isComplete)) && (
             // Signing in decides nothing, so only its buttons stay on the screen.
-            <section className={props.me ? undefined : 'mg-action-bar'} aria-label="Decision">
-              <Decision {...props} />
+            <section className={me ? undefined : 'mg-action-bar'} aria-label="Decision">
+              <Decision {...props} details={{ ...details, approvalRequest }} />
             </section>
           )}
         </SpaceBetween>
@@ -88,6 +93,9 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
 function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
   const { approvalRequest, open, ended, remediation } = details;
   const status = ended?.status ?? approvalRequest.status;
+  // The view of the request says who ran its steps, or why they were withdrawn.
+  if (approvalRequest.userSteps && status === 'done') return <PlanOutcome remediation={remediation} />;
+  if (approvalRequest.userSteps && isStale({ status })) return null;
   if (!open)
     return (
       <Alert type={status === 'approved' ? 'success' : 'info'} header={capitalize(planLabels[status].name)}>
@@ -123,17 +131,21 @@ function Decision({ details, link, site, me }: EmailApprovalProps): ReactNode {
   if (!me)
     return (
       <SpaceBetween size="xs">
-        <Box color="text-body-secondary">To approve or reject, sign in as {toDisplayLine(sentTo.name, 80)}.</Box>
+        <Box color="text-body-secondary">
+          To {approvalRequest.userSteps ? 'run or reject it' : 'approve or reject'}, sign in as{' '}
+          {toDisplayLine(sentTo.name, 80)}.
+        </Box>
         <SignInButtons site={site} email={signInEmail} approvalLink={link} />
       </SpaceBetween>
     );
   if (me.id !== sentTo.id)
     return (
       <Alert type="info" header={`This link was sent to ${toDisplayLine(sentTo.name, 80)}`}>
-        You are signed in as {toDisplayLine(me.id, 80)}.
+        You are signed in as {toDisplayLine(me.id, 80)}. To answer,{' '}
+        <RouterLink href={`/incidents/${approvalRequest.incident}`}>open the incident</RouterLink>.
       </Alert>
     );
-  if (!canApprove(me)) return <Alert type="info">Only approvers and owners can approve or reject plans.</Alert>;
+  if (!canApprove(me)) return <Alert type="info">Only approvers and owners can act on a plan.</Alert>;
   if (approvalRequest.approvals.includes(me.id))
     return (
       <Alert type="info">

@@ -6,16 +6,14 @@ import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
-import type { ShownRisk } from '../../src/contracts/remediation/description.ts';
 import { type SafetyLevel, safetyLevelLabels } from '../../src/contracts/remediation/safety.ts';
 
 const severityColors = {
   critical: 'severity-critical',
   high: 'severity-high',
   medium: 'severity-medium',
-  elevated: 'severity-medium',
   low: 'severity-low',
-} as const satisfies Record<Severity | ShownRisk, BadgeProps['color']>;
+} as const satisfies Record<Severity, BadgeProps['color']>;
 
 /** Severity badge, neutral until the incident is triaged. */
 export const SeverityLabel = ({ severity }: { severity: Severity | undefined }): ReactNode =>
@@ -24,15 +22,13 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
   ) : (
     <Badge color={severityColors[severity]}>{severity}</Badge>
   );
-/** Badge for a plan's risk. Low risk is routine, so it has no color. */
-export const RiskLabel = ({ risk }: { risk: ShownRisk }): ReactNode => (
-  <Badge color={risk === 'low' ? 'severity-neutral' : severityColors[risk]}>{risk} risk</Badge>
-);
 const safetyColors = { routine: 'severity-neutral', review: 'severity-neutral', danger: 'severity-critical' } as const;
-/** Badge for what the safety check knows about a plan. */
+/** Badge for a plan's only rating. */
 export const SafetyLabel = ({ level }: { level: SafetyLevel }): ReactNode => (
   <Badge color={safetyColors[level]}>{safetyLevelLabels[level]}</Badge>
 );
+/** Badge for a plan that a user has to run. Nothing has failed, so it has no warning color. */
+export const SuggestedLabel = (): ReactNode => <Badge color="blue">Suggested</Badge>;
 /** Shows a status with its color and icon. `children` replace its name. */
 export const Status = ({ label, children = label.name }: { label: StatusLabel; children?: ReactNode }): ReactNode => (
   <StatusIndicator type={label.tone} {...(label.tone === 'pending' && { colorOverride: 'yellow' })}>

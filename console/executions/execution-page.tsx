@@ -11,6 +11,7 @@ import { getPlanLabel, stepLabels } from '../../src/contracts/incidents/lifecycl
 import { api } from '../api/client.ts';
 import { queryKeys, useIncident } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -54,8 +55,9 @@ export function ExecutionPage(): ReactNode {
 function Summary({ execution: { remediation, title, params, mode } }: { execution: Execution }): ReactNode {
   const { id, incident, runbook, reason, openedAt } = remediation;
   const details = useIncident(incident, usePollIntervalMs()).data;
+  const me = useCurrentUser();
   const request =
-    details && listPendingApprovals(details, new Date().toISOString()).find((item) => item.remediation === id);
+    details && listPendingApprovals(details, new Date().toISOString(), me.id).find((item) => item.remediation === id);
   const values = Object.entries(params).map(([name, value]) => `${name}=${value}`);
   return (
     <Container

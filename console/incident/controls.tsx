@@ -9,9 +9,10 @@ import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
 const hints: Partial<Record<Control['type'], string>> = {
-  roll_back: 'Mendgate rolls back the reversible steps without another approval, and hands the incident to you.',
+  roll_back:
+    'Mendgate rolls back its own reversible steps without another approval, and shows you the undo of any step that a user ran. The incident is then yours.',
   keep: 'The change stays in place as "Applied, not verified", and the incident is yours. Checks go on only if their result was already inconclusive.',
-  undo: 'Mendgate prepares a plan that restores the earlier values. It needs approval, and replaces any pending plan.',
+  undo: 'Mendgate prepares a plan that restores the earlier values. It waits for a user, and replaces any pending plan.',
 };
 
 /** The buttons that roll back, keep or undo a plan, with one row for each plan. */

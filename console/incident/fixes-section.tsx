@@ -23,7 +23,7 @@ import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraft } from '../runbooks/incident-draft.tsx';
-import { listPendingApprovals } from '../view-models/approvals.ts';
+import { getPlanContext, listPendingApprovals } from '../view-models/approvals.ts';
 import { type Fix, findPage, listFixes } from '../view-models/fixes.ts';
 import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -85,7 +85,7 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
           onClose={() => setSelected(undefined)}
         >
           <strong>{toDisplayLine(selected.title)}</strong>
-          <span>The new plan needs approval, and replaces the pending one, if there is one.</span>
+          <span>The new plan waits for a user, and replaces the pending one, if there is one.</span>
         </FormDialog>
       )}
     </Section>
@@ -152,14 +152,15 @@ export function PendingPlanDetails({ details, proposal }: { details: IncidentDet
 function PlanItem({ proposal, details }: { proposal: Proposal; details: IncidentDetails }): ReactNode {
   const remediation = details.remediations.find((item) => item.proposal === proposal.id);
   const label = remediation ? getPlanLabel(remediation) : planLabels.superseded;
+  const context = getPlanContext(details, proposal);
   return (
     <>
       <Status label={label} />
       <LazyDetails title="Plan details">
         {() => (
           <div className="mg-stack">
-            <DecisionView context={proposal} />
-            <PlanDetails {...proposal} />
+            <DecisionView context={context} />
+            <PlanDetails {...context} planHash={proposal.planHash} createdAt={proposal.createdAt} />
           </div>
         )}
       </LazyDetails>

@@ -9,6 +9,8 @@ import { type ReactNode, Suspense, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
+import { toSentence } from '../../src/contracts/common/text.ts';
+import { findFixReportObstacle, fixReportLabel } from '../../src/contracts/incidents/fix-report.ts';
 import type { Triage } from '../../src/contracts/incidents/incident.ts';
 import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
@@ -17,7 +19,9 @@ import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { useNowInstant } from '../components/time.tsx';
 import { RunForIncidentDialog } from '../executions/run-button.tsx';
+import { FixReportDialog } from '../plan/fix-report-dialog.tsx';
 import { TriageForm } from '../review/forms.ts';
 import { SilenceDialog } from '../silences/silence-dialog.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -44,9 +48,9 @@ const forms = {
     hint: 'Pending plans are withdrawn. If an alert keeps firing, silence it first.',
     fields: [{ name: 'reason', label: 'Reason' }],
   },
-  reopen: { title: 'Reopen', hint: 'The incident is escalated for manual work.', fields: [] },
+  reopen: { title: 'Reopen', hint: 'The incident is escalated, so that a user takes over.', fields: [] },
 } satisfies Record<string, { title: string; hint: string; fields: Field[] }>;
-type Action = keyof typeof forms | 'merge' | 'split' | 'triage' | 'runbook' | 'silence' | 'erase';
+type Action = keyof typeof forms | 'fix' | 'merge' | 'split' | 'triage' | 'runbook' | 'silence' | 'erase';
 
 /** Lists the alerts that a silence can apply to, firing ones first. A user's report is never suppressed. */
 const listSilenceable = ({ alerts }: IncidentDetails) =>
@@ -78,7 +82,14 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
   const isEnded = hasEnded(incident.status);
   const isRunning = incident.status === 'running';
   const toItem = (id: keyof typeof forms, disabled = false) => ({ id, text: forms[id].title, disabled });
+  const obstacle = findFixReportObstacle(details, useNowInstant());
   const items = [
+    {
+      id: 'fix',
+      text: fixReportLabel,
+      disabled: obstacle !== undefined,
+      disabledReason: obstacle ? toSentence(obstacle) : '',
+    },
     toItem('assign'),
     toItem('comment'),
     { id: 'triage', text: 'Review triage', disabled: isRunning || incident.triage === undefined },
@@ -101,6 +112,9 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
             Acknowledge
           </Button>
         )}
+        {incident.status === 'escalated' && obstacle === undefined && (
+          <Button onClick={() => setAction('fix')}>{fixReportLabel}</Button>
+        )}
         <ButtonDropdown items={items} onItemClick={({ detail }) => setAction(detail.id as Action)}>
           Actions
         </ButtonDropdown>
@@ -118,6 +132,7 @@ interface DialogProps {
 function ActionDialog({ action, ...props }: DialogProps & { action: Action }): ReactNode {
   const { id, triage } = props.details.incident;
   const send = useIncidentRequest(id);
+  if (action === 'fix') return <FixReportDialog incident={id} onClose={props.onClose} />;
   if (action === 'triage') return triage && <TriageDialog triage={triage} {...props} />;
   if (action === 'merge') return <MergeDialog incident={props.details.incident} send={send} onClose={props.onClose} />;
   if (action === 'runbook') return <RunForIncidentDialog incident={id} onClose={props.onClose} />;

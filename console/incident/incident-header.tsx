@@ -3,6 +3,7 @@ import Container from '@cloudscape-design/components/container';
 import Link from '@cloudscape-design/components/link';
 import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
+import { describeRequest } from '../../src/contracts/decision/request.ts';
 import { getStatusName, incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
@@ -14,8 +15,9 @@ import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { ReasoningNotes } from '../llm/reasoning.tsx';
+import { Entries } from '../plan/decision-view.tsx';
 import { TriageReviewCard, WaitingPlanCard } from '../review/incident-cards.tsx';
-import { listPendingApprovals } from '../view-models/approvals.ts';
+import { findWithdrawnSteps, listPendingApprovals } from '../view-models/approvals.ts';
 import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Controls } from './controls.tsx';
@@ -28,9 +30,11 @@ const maxDone = 3;
 /** Shows an incident's summary, followed by whatever waits for a user's decision. */
 export function IncidentHeader({ details }: { details: IncidentDetails }): ReactNode {
   const now = useNowInstant();
-  const canEdit = canApprove(useCurrentUser());
+  const me = useCurrentUser();
+  const canEdit = canApprove(me);
   const { incident, overview } = details;
-  const approvals = listPendingApprovals(details, now);
+  const approvals = listPendingApprovals(details, now, me.id);
+  const withdrawn = findWithdrawnSteps(details);
   // The command that shows a plan is of no use above the plan itself.
   const next = approvals.length > 0 ? { ...overview.next, commands: [] } : overview.next;
   // The diff of the cause adds the fault, so above Approve it would be taken for the plan's diff.
@@ -62,6 +66,15 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         {listWaitingPlans(details).map((request) => (
           <WaitingPlanCard key={request.id} details={details} request={request} />
         ))}
+        {withdrawn && (
+          <div className="mg-decision">
+            <Entries
+              entries={describeRequest(withdrawn, 'users')
+                .filter(({ level }) => level === 'warning')
+                .map((entry) => ({ ...entry, label: 'An earlier plan was withdrawn' }))}
+            />
+          </div>
+        )}
         {approvals.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident>
             <PendingPlanDetails details={details} proposal={approvalRequest.proposal} />

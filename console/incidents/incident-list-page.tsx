@@ -180,7 +180,11 @@ const focusSearch = (): void => document.querySelector<HTMLInputElement>('search
 
 /** Maps each incident to its highest-risk pending plan. Expects requests sorted by descending risk. */
 function indexPendingPlans(approvalRequests: readonly ApprovalDetails[]): Map<string, string> {
-  return new Map(approvalRequests.toReversed().map(({ incident, plan }) => [incident, toDisplayLine(plan.title, 120)]));
+  const getTitle = ({ kind, plan }: ApprovalDetails) =>
+    kind === 'suggestion' ? `Suggested: ${plan.title}` : plan.title;
+  return new Map(
+    approvalRequests.toReversed().map((request) => [request.incident, toDisplayLine(getTitle(request), 120)]),
+  );
 }
 
 function EmptyList({

@@ -31,7 +31,7 @@ export function IncidentTable({
   /** Undefined if the user cannot act on incidents. */
   onToggle: RowProps['onToggle'];
   rows: readonly IncidentRow[];
-  /** The titles of the plans pending approval, by incident ID. */
+  /** The titles of the plans that wait for a user, by incident ID. */
   pendingPlans: ReadonlyMap<string, string>;
   onLoadMore: (() => void) | undefined;
 }): ReactNode {

@@ -33,7 +33,7 @@ export function OverviewCards({ rows }: { rows: LoadedIncidents['rows'] | undefi
         label="Escalated"
         href="/incidents?status=escalated"
         value={format(escalated)}
-        note="Manual work"
+        note="For a user to take over"
         isUrgent={escalated > 0}
       />
       {isTenantWide && <OutcomeCards />}
@@ -47,10 +47,10 @@ function ApprovalsCard(): ReactNode {
   const oldest = requests?.map(({ openedAt }) => openedAt).sort()[0];
   return (
     <Card
-      label="Needs approval"
+      label="Pending plans"
       href="/approvals"
       value={requests && `${requests.length}${requests.length === maxPolledApprovals ? '+' : ''}`}
-      note={oldest ? `Oldest: ${formatAge(oldest, now)}` : 'Plans waiting'}
+      note={oldest ? `Oldest: ${formatAge(oldest, now)}` : 'To approve or run'}
       isUrgent={oldest !== undefined}
     />
   );

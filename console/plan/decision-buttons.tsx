@@ -10,8 +10,8 @@ import {
   toDecisionFields,
 } from '../../src/contracts/api/approvals.ts';
 import { hasRawParams } from '../../src/contracts/changes/revert.ts';
+import { type Answer, listAnswers } from '../../src/contracts/decision/answers.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
-import { getKeepChoice, skipChoice } from '../../src/contracts/remediation/remediation.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { Message } from '../components/untrusted-text.tsx';
@@ -21,6 +21,12 @@ import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
 const DecisionDialog = lazy(() =>
   import('./decision-dialog.tsx').then((module) => ({ default: module.DecisionDialog })),
+);
+
+const ReportDialog = lazy(() => import('./report-dialog.tsx').then((module) => ({ default: module.ReportDialog })));
+
+const FixReportDialog = lazy(() =>
+  import('./fix-report-dialog.tsx').then((module) => ({ default: module.FixReportDialog })),
 );
 
 const SupplyInputs = lazy(() => import('./supply-inputs.tsx').then((module) => ({ default: module.SupplyInputs })));
@@ -43,7 +49,7 @@ export interface DecisionButtonsProps {
   canEdit?: boolean;
 }
 
-/** Approve and Reject buttons with confirmation dialogs. Submission is blocked if the plan changes. */
+/** The answers to a request, each with its dialog. Submission is blocked if the plan changes. */
 export function DecisionButtons({
   approvalRequest,
   link,
@@ -52,6 +58,8 @@ export function DecisionButtons({
 }: DecisionButtonsProps): ReactNode {
   const [dialog, setDialog] = useState<DecisionDraft>();
   const [isEditing, setEditing] = useState(false);
+  const [reported, setReported] = useState<ApprovalDetails>();
+  const [isReportingFix, setReportingFix] = useState(false);
   const client = useQueryClient();
   const { notify } = useNotifications();
   const decision = useMutation({
@@ -88,6 +96,11 @@ export function DecisionButtons({
     decision.reset();
     setDialog({ verdict, approvalRequest, idempotencyKey: crypto.randomUUID() });
   };
+  const answer = (id: Answer['id']) => {
+    if (id === 'ran') setReported(approvalRequest);
+    else if (id === 'fixed') setReportingFix(true);
+    else openDialog(id);
+  };
   // The form replaces the buttons, so that nobody approves the old plan while looking at unsaved values.
   if (isEditing)
     return (
@@ -95,7 +108,11 @@ export function DecisionButtons({
         <PlanForm approvalRequest={approvalRequest} onClose={() => setEditing(false)} />
       </Suspense>
     );
-  const keep = getKeepChoice(approvalRequest.confirmation);
+  const answers = listAnswers(approvalRequest).filter(
+    ({ id }) => !(hideApprove && ['approved', 'skipped'].includes(id)),
+  );
+  // A user who has not seen the command is not expected to have run it.
+  const expected = approvalRequest.userSteps && approvalRequest.unacknowledged.length === 0 ? 'ran' : 'approved';
   const { id, params } = approvalRequest.plan.action;
   const hasParams = isCompletePlan(approvalRequest) && Object.keys(params).length > 0 && !hasRawParams(id);
   return (
@@ -108,18 +125,19 @@ export function DecisionButtons({
         </Box>
       )}
       <div className="mg-decision-buttons">
-        {!hideApprove && approvalRequest.plan.inputs === undefined && (
-          <Button variant="primary" onClick={() => openDialog('approved')}>
-            {getVerdictLabels(approvalRequest, 'approved').button}
+        {answers.map(({ id, label }) => (
+          <Button key={id} variant={id === expected ? 'primary' : 'normal'} onClick={() => answer(id)}>
+            {label}
           </Button>
-        )}
-        {!hideApprove && approvalRequest.approvalsToSkip !== undefined && (
-          <Button onClick={() => openDialog('skipped')}>{skipChoice.label}</Button>
-        )}
-        <Button onClick={() => openDialog('rejected')}>{getVerdictLabels(approvalRequest, 'rejected').button}</Button>
-        {keep && <Button onClick={() => openDialog('kept')}>{keep.label}</Button>}
+        ))}
         {canEdit && hasParams && <Button onClick={() => setEditing(true)}>Edit</Button>}
       </div>
+      <Suspense fallback={null}>
+        {reported && <ReportDialog approvalRequest={reported} link={link} onClose={() => setReported(undefined)} />}
+        {isReportingFix && (
+          <FixReportDialog incident={approvalRequest.incident} onClose={() => setReportingFix(false)} />
+        )}
+      </Suspense>
       {dialog !== undefined && (
         <Suspense fallback={null}>
           <DecisionDialog

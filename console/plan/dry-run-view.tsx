@@ -52,6 +52,14 @@ export function DryRunView({
           </Box>
         )}
       </div>
+      {dryRun.missingGrants && (
+        <div>
+          <Box variant="h4">Permissions</Box>
+          <Box color="text-body-secondary">
+            <Message text={dryRun.missingGrants} maxLength={1000} />
+          </Box>
+        </div>
+      )}
       {dryRun.limitations.length > 0 && (
         <div>
           <Box variant="h4">Not covered by the dry run</Box>

@@ -4,11 +4,13 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
+import { listDetails } from '../../src/contracts/decision/details.ts';
 import type { PlanContext } from '../../src/contracts/decision/section.ts';
+import { describeSteps } from '../../src/contracts/decision/steps.ts';
 import { isIrreversible } from '../../src/contracts/remediation/step.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { Time } from '../components/time.tsx';
-import { InlineText, Message } from '../components/untrusted-text.tsx';
+import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
 import { DryRunView } from './dry-run-view.tsx';
 
@@ -17,10 +19,29 @@ interface PlanViewProps extends PlanContext {
   createdAt?: string | undefined;
 }
 
-/** Shows what the view of a decision leaves out: evidence, dry run, policy decision and hash. */
-export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], createdAt }: PlanViewProps): ReactNode {
+/** Shows what the view of a decision leaves out: risk, confidence, policy decision, evidence, dry run and hash. */
+export function PlanDetails(context: PlanViewProps): ReactNode {
+  const { plan, planHash, dryRun, policy, citations = [], createdAt, report } = context;
+  const references = (context.steps ?? describeSteps(context)).flatMap(
+    (step) => (step.isReference && step.command) || [],
+  );
   return (
     <SpaceBetween size="l">
+      <KeyValuePairs
+        columns={4}
+        minColumnWidth={140}
+        // The dry run has its own view below.
+        items={listDetails({ plan, policy }).map(({ label, lines }) => ({
+          label,
+          value: <InlineText text={lines.join(' ')} maxLength={600} />,
+        }))}
+      />
+      {report?.output !== undefined && (
+        <div>
+          <Box variant="h4">Pasted output</Box>
+          <TextBlock text={report.output} label="Pasted output" />
+        </div>
+      )}
       <div>
         <Box variant="h4">Evidence</Box>
         <EvidenceLines evidence={plan.evidence} />
@@ -42,9 +63,7 @@ export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], cr
             columns={1}
             items={[
               { label: 'Basis', value: <Message text={plan.basis} maxLength={1000} /> },
-              ...(policy
-                ? [{ label: 'Policy', value: <InlineText text={`${policy.band}: ${policy.reason}`} maxLength={600} /> }]
-                : []),
+              ...(policy ? [{ label: 'Policy band', value: <InlineText text={policy.band} /> }] : []),
               {
                 label: 'Action',
                 value: (
@@ -57,6 +76,12 @@ export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], cr
               ...(createdAt === undefined ? [] : [{ label: 'Created', value: <Time at={createdAt} /> }]),
             ]}
           />
+          {references.length > 0 && (
+            <div>
+              <Box variant="awsui-key-label">Equivalent command (for reference only; Mendgate does not run it)</Box>
+              <TextBlock text={references.join('\n')} label="Equivalent command" />
+            </div>
+          )}
         </SpaceBetween>
       </ExpandableSection>
     </SpaceBetween>

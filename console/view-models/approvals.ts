@@ -1,6 +1,10 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { PlanContext } from '../../src/contracts/decision/section.ts';
+import { isAsking, isStale } from '../../src/contracts/decision/steps.ts';
+import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
+import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 
 /** The result for one plan in a bulk decision. */
 export type BulkDecisionResult = { title: string; status: string } | { title: string; error: string };
@@ -28,22 +32,45 @@ export function summarizeDecisions(
 export const isBarredAuthor = ({ submittedBy, askedBy = [], singleApprover }: ApprovalDetails, user: string): boolean =>
   [submittedBy, ...askedBy].includes(user) && singleApprover !== user;
 
-/** Returns an incident's unexpired pending approval requests with their plans, highest risk first. */
+type RequestView = IncidentDetails['approvalRequests'][number];
+
+function joinRequest(details: IncidentDetails, request: RequestView, viewer?: string): ApprovalDetails | undefined {
+  const { incident, overview, operations, decisions } = details;
+  const proposal = details.proposals.find(({ id }) => id === request.proposal);
+  return (
+    proposal && toApprovalDetails(request, proposal, incident, { done: overview.done, operations, decisions, viewer })
+  );
+}
+
+/** Returns a plan that no longer waits for an answer, with how its suggestion ended and which of its steps have run. */
+export function getPlanContext(details: IncidentDetails, proposal: Proposal): PlanContext {
+  const { kind, status, userSteps, report, withdrawnBecause } =
+    details.approvalRequests.find((request) => request.proposal === proposal.id && request.kind === 'suggestion') ?? {};
+  const operations = details.operations.filter((operation) => operation.proposal === proposal.id);
+  if (kind === undefined || isAsking({ kind, status })) return { ...proposal, operations };
+  return { ...proposal, operations, kind, status, userSteps, report, withdrawnBecause };
+}
+
+/** Returns the last request for a user's steps that has ended, if it became stale after somebody had taken it. */
+export function findWithdrawnSteps(details: IncidentDetails): ApprovalDetails | undefined {
+  const { status } = details.incident;
+  if (status === 'running' || hasEnded(status)) return undefined;
+  const last = details.approvalRequests
+    .filter((request) => request.userSteps !== undefined && !isAsking(request))
+    .toSorted((a, b) => a.openedAt.localeCompare(b.openedAt))
+    .at(-1);
+  return last && isStale(last) && last.takenBy ? joinRequest(details, last) : undefined;
+}
+
+/**
+ * Returns an incident's unexpired open requests with their plans, highest risk first.
+ *
+ * @param viewer - The ID of the signed-in user, whose acknowledgments reveal commands.
+ */
 export function listPendingApprovals(details: IncidentDetails, now: string, viewer?: string): ApprovalDetails[] {
   return details.approvalRequests
-    .flatMap((request): ApprovalDetails[] => {
-      const proposal = details.proposals.find((item) => item.id === request.proposal);
-      const isPending = (request.status === 'pending' || request.status === 'info_needed') && request.expiresAt > now;
-      if (!isPending || proposal === undefined) return [];
-      return [
-        toApprovalDetails(request, proposal, details.incident, {
-          done: details.overview.done,
-          operations: details.operations,
-          decisions: details.decisions,
-          viewer,
-        }),
-      ];
-    })
+    .filter((request) => isAsking(request) && request.expiresAt > now)
+    .flatMap((request) => joinRequest(details, request, viewer) ?? [])
     .toSorted(
       (a, b) => getRiskRank(b.plan.action.risk) - getRiskRank(a.plan.action.risk) || (a.openedAt < b.openedAt ? -1 : 1),
     );

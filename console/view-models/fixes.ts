@@ -30,7 +30,7 @@ export interface Fix {
 }
 
 /**
- * Lists each fix once: the plans, newest first, what can be planned instead, manual advice, and what worked before.
+ * Lists each fix once: the plans, newest first, what can be planned instead, advice, and what worked before.
  * Fixes with the same title are the same to a reader, so they become one entry.
  */
 export function listFixes(details: IncidentDetails, now: string): Fix[] {
@@ -68,7 +68,7 @@ const listPlans = ({ proposals, remediations, operations }: IncidentDetails): Fi
 
 function listOffers(details: IncidentDetails, now: string): Fix[] {
   const { incident, controls = [] } = details;
-  const pending = listPendingApprovals(details, now).filter(({ kind }) => kind === 'plan_approval');
+  const pending = listPendingApprovals(details, now).filter(({ kind }) => kind !== 'confirmation');
   const alternatives = pending.flatMap((replaces) =>
     replaces.alternatives.map(({ id, title, action, solution, confidence, opinion, needsConfirmation }) => {
       const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
@@ -110,14 +110,14 @@ function isCoveredByRollback({ id, target, params }: SuggestedAction, { kind, na
 function listAdvice({ incident }: IncidentDetails): Fix[] {
   const findings = incident.diagnosis?.findings ?? [];
   // An escalation with a refusal says what not to do. A fix that lacks a value becomes a plan.
-  const manual = (findings[0]?.actions ?? []).filter(
+  const unplanned = (findings[0]?.actions ?? []).filter(
     ({ id, executable, onRequest, inputs, refusal }) =>
       !executable && !onRequest && !inputs && !(id === 'escalate' && refusal),
   );
-  const note = 'This is a manual fix.';
+  const note = 'This is advice. Mendgate has no plan for it.';
   return [
     ...findings.flatMap(({ advice }) => (advice === undefined ? [] : { title: advice, note, isFromLlm: true })),
-    ...manual.map(({ id, message }) => ({ title: message ?? nameAction(id), note, action: id })),
+    ...unplanned.map(({ id, message }) => ({ title: message ?? nameAction(id), note, action: id })),
   ];
 }
 

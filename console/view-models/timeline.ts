@@ -1,7 +1,10 @@
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { isAsking } from '../../src/contracts/decision/steps.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
 import { attemptLabels, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
+import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
+import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { toDisplayLine } from './text.ts';
 
 /** An audit log entry prepared for display. */
@@ -38,6 +41,13 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   execution_blocked: 'Waiting for another plan',
   operation_pending: 'Operation in progress',
   verification_completed: 'Recovery checked',
+};
+/** The titles that differ if a request asks a user to run steps, because nobody approves those. */
+const userStepTitles: typeof titles = {
+  approval_requested: 'A user was asked to run steps',
+  approval_reminded: 'Users reminded',
+  approval_escalated: 'More users were asked to run the steps',
+  approval_expired: 'Nobody ran the steps in time',
 };
 const verdicts: Readonly<Record<string, string>> = {
   approved: 'Approved',
@@ -90,20 +100,35 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
     const attempt = attempts.find(({ id }) => event === 'outcome_observed' && id === subject);
     if (attempt) return { raw, ...describeAttempt(attempt, attempts.indexOf(attempt) + 1) };
     if (!isFull && !isMilestone(raw)) return [];
+    // Mendgate executes nothing of a plan that a user has run.
+    const plan = proposals.find(({ id }) => id === subject)?.plan;
+    if (!isFull && event === 'execution_started' && plan && isSuggested(plan)) return [];
     const isRepeated = !isFull && event === 'incident_closed' && detail.reason === attempts.at(-1)?.observation.message;
     const texts = [
       // The log has only the IDs of causes and plans.
       raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
-      event === 'plan_created' && proposals.find(({ id }) => id === subject)?.plan.title,
+      event === 'plan_created' && plan?.title,
+      event === 'steps_taken' && describeAcknowledged(detail.acknowledged),
       detail.title,
       detail.message,
       !isRepeated && detail.reason,
     ]
       .map((value) => [value || []].flat(2).join(' · '))
       .filter(Boolean);
-    return { raw, title: getTitle(raw), tone: getTone(raw), details: isFull ? [...new Set(texts)] : texts.slice(0, 1) };
+    const request = details.approvalRequests.find(({ id }) => id === subject);
+    return {
+      raw,
+      title: getTitle(raw, request),
+      tone: getTone(raw),
+      details: isFull ? [...new Set(texts)] : texts.slice(0, 1),
+    };
   });
 }
+
+const describeAcknowledged = (objections: unknown) =>
+  Array.isArray(objections) &&
+  objections.length > 0 &&
+  `Acknowledged what the policy objects to: ${objections.join(' ')}`;
 
 function describeAttempt({ outcome, fix, observation, reflection }: Episode, number: number) {
   const { tone, name } = attemptLabels[outcome];
@@ -120,20 +145,24 @@ const stages = ['Diagnosis', 'Approval', 'Execution', 'Verification'];
 const states: readonly IncidentDetails['overview']['state'][] = ['investigating', 'pending', 'running', 'verifying'];
 
 /** Lists the step that an incident is at, and those that follow it. It is empty once Mendgate has stopped working. */
-export function listNextSteps({ incident, overview: { state, label } }: IncidentDetails) {
+export function listNextSteps({ incident, approvalRequests, overview: { state, label } }: IncidentDetails) {
   // A triage review waits for a user before the diagnosis.
   const current = incident.review ? -1 : states.indexOf(state);
   if (!states.includes(state)) return [];
+  // Running a suggested plan is its execution.
+  const awaitsUser =
+    state === 'pending' && approvalRequests.some((item) => item.kind === 'suggestion' && isAsking(item));
   return [
     { header: label, status: state === 'pending' ? ('pending' as const) : ('in-progress' as const) },
-    ...stages.slice(current + 1).map((header) => ({ header, status: 'not-started' as const })),
+    ...stages.slice(awaitsUser ? -1 : current + 1).map((header) => ({ header, status: 'not-started' as const })),
   ];
 }
 
-function getTitle({ event, actor, detail }: AuditEntry): string {
+function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequest, 'userSteps'>): string {
   const verdict =
     event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
-  const title = verdict ?? titles[event] ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
+  const known = (request?.userSteps && userStepTitles[event]) ?? titles[event];
+  const title = verdict ?? known ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
   const user = toDisplayLine([actor.id, actor.via].filter(Boolean).join(' via '), 160);
   return actor.kind === 'user' ? `${title} by ${user}` : title;
 }

@@ -1,0 +1,103 @@
+import Box from '@cloudscape-design/components/box';
+import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
+import type { ReactNode } from 'react';
+import { sanitizeText } from '../../src/contracts/common/text.ts';
+import { formatStep, type StepView } from '../../src/contracts/decision/steps.ts';
+import { InlineText } from '../components/untrusted-text.tsx';
+
+interface StepListProps {
+  steps: readonly StepView[];
+  /** Called when the user copies what they are asked to run. Without it, that has no Copy button. */
+  onCopy?: (() => void) | undefined;
+}
+
+/** The line of a step already says if the model or a submitter wrote it. */
+const authorNotes: Partial<Record<StepView['author'], string>> = {
+  mendgate: 'Written by Mendgate.',
+  runbook: 'From the runbook.',
+  user: 'With values from a user.',
+};
+
+const withheldNotes: Record<NonNullable<StepView['withheld']>, string | undefined> = {
+  objections: 'The command is shown once you have acknowledged what the policy objects to.',
+  not_signed_in: 'Sign in to see the command.',
+  not_asked: undefined,
+};
+
+/** Returns what a step shows for reading or running. A typed change that Mendgate makes has its diff instead. */
+function getText({ asked, isReference, command, patch, undo }: StepView): string | undefined {
+  if (asked === 'rollback') return undo;
+  return isReference ? undefined : (command ?? patch);
+}
+
+/** Lists the steps of a plan in order, each with its command and its undo. A note that all of them share is shown once. */
+export function StepList({ steps, onCopy }: StepListProps): ReactNode {
+  const getNote = (step: StepView) =>
+    getText(step) === undefined ? step.withheld && withheldNotes[step.withheld] : authorNotes[step.author];
+  const notes = new Set(steps.map(getNote));
+  const [sharedNote] = notes.size === 1 ? notes : [];
+  return (
+    <section className="mg-steps" aria-label="Steps">
+      <ol>
+        {steps.map((step) => (
+          <li key={step.number} aria-current={step.asked && 'step'}>
+            <InlineText text={formatStep(step, steps)} maxLength={2000} />
+            <StepCommands step={step} onCopy={onCopy} />
+            {sharedNote === undefined && <Note text={getNote(step)} />}
+          </li>
+        ))}
+      </ol>
+      <Note text={sharedNote} />
+    </section>
+  );
+}
+
+const Note = ({ text }: { text: string | undefined }): ReactNode =>
+  text && <Box color="text-body-secondary">{text}</Box>;
+
+function StepCommands({ step, onCopy }: { step: StepView } & Pick<StepListProps, 'onCopy'>): ReactNode {
+  const { number, asked, isReference, patch, undo, hasRun } = step;
+  const text = getText(step);
+  const kind = asked === 'rollback' ? 'undo' : text === patch ? 'patch' : 'command';
+  return (
+    <>
+      {text !== undefined && kind === 'patch' && <p>Commit this patch:</p>}
+      {text !== undefined && <CommandBlock text={text} name={`${kind} of step ${number}`} onCopy={asked && onCopy} />}
+      {/* The undo is collapsed, so that nobody copies it in place of the command. */}
+      {undo !== undefined && asked !== 'rollback' && !isReference && (
+        <details className="mg-details">
+          <summary>Undo</summary>
+          <CommandBlock text={undo} name={`undo of step ${number}`} isCopyable={hasRun || Boolean(asked && onCopy)} />
+        </details>
+      )}
+    </>
+  );
+}
+
+interface CommandBlockProps {
+  text: string;
+  /** Completes "Copy the". */
+  name: string;
+  onCopy?: (() => void) | undefined;
+  isCopyable?: boolean;
+}
+
+/** Shows a command in full. The clipboard gets exactly what is shown, because a user runs it with their own rights. */
+function CommandBlock({ text, name, onCopy, isCopyable = onCopy !== undefined }: CommandBlockProps): ReactNode {
+  const shown = sanitizeText(text);
+  return (
+    <div className="mg-step-command">
+      <code onCopy={onCopy}>{shown}</code>
+      {isCopyable && (
+        <CopyToClipboard
+          textToCopy={shown}
+          copyButtonText="Copy"
+          copyButtonAriaLabel={`Copy the ${name}`}
+          copySuccessText="Copied"
+          copyErrorText="Failed to copy. Select the text instead."
+          onCopySuccess={() => onCopy?.()}
+        />
+      )}
+    </div>
+  );
+}
