@@ -34,7 +34,7 @@ describe('approval flow for the demo incident', () => {
     await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
     await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
     const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
-    await approvalPanel.getByText('medium risk').waitFor();
+    await approvalPanel.getByText('Routine', { exact: true }).waitFor();
     await page.getByText('Plan details', { exact: true }).first().click();
     const change = page.getByRole('region', { name: 'Change to approve' });
     expect(await change.textContent()).toContain('memory: 128Mi');

@@ -187,7 +187,7 @@ test('escapes markup, strips bidirectional overrides and truncates long cluster 
     expect(text).not.toContain(rightToLeft);
     expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
   }
-  expect(await page.title()).toMatch(/ · Mendgate$|^New approval request$/);
+  expect(await page.title()).toMatch(/ · Mendgate$|^New pending plan$/);
 });
 
 describe('keyboard access and permissions', () => {
@@ -250,7 +250,7 @@ describe('keyboard access and permissions', () => {
     const { page } = await browser.open();
     await signInToConsole(page, server, 'vera');
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
-    await page.getByText('Only approvers and owners can approve or reject plans.').waitFor();
+    await page.getByText('Only approvers and owners can act on a plan.').waitFor();
     for (const name of ['Approve', 'Reject', 'Turn on the kill switch'])
       expect(await page.getByRole('button', { name }).count()).toBe(0);
     await page.getByRole('link', { name: 'Settings' }).click();

@@ -57,8 +57,8 @@ test('the start page counts incidents, announces approval requests and reverts a
   ]);
 
   await server.send('POST', '/api/v1/demo/outages', { scenario: 'image' });
-  await poll(() => page.title()).toBe('New approval request');
-  await page.getByRole('link', { name: 'Needs approval' }).click();
+  await poll(() => page.title()).toBe('New pending plan');
+  await page.getByRole('link', { name: 'Pending plans' }).click();
   await poll(() => page.title()).toBe('(2) Approvals · Mendgate');
   await page.clock.runFor(1000);
   expect(await page.title()).toBe('(2) Approvals · Mendgate');
