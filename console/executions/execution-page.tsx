@@ -44,7 +44,7 @@ export function ExecutionPage(): ReactNode {
         <SpaceBetween size="m">
           <Summary execution={data} />
           {data.steps.map((step) => (
-            <StepCard key={`${step.direction} ${step.number}`} step={step} />
+            <StepCard key={`${step.direction} ${step.number}`} step={step} isSuggested={data.mode === 'suggestion'} />
           ))}
         </SpaceBetween>
       )}
@@ -71,7 +71,7 @@ function Summary({ execution: { remediation, title, params, mode } }: { executio
         <KeyValuePairs
           columns={3}
           items={[
-            { label: 'Status', value: <Status label={getPlanLabel(remediation)} /> },
+            { label: 'Status', value: <Status label={getPlanLabel(remediation, request?.plan)} /> },
             {
               label: 'Runbook',
               value: runbook && (
@@ -92,8 +92,10 @@ function Summary({ execution: { remediation, title, params, mode } }: { executio
   );
 }
 
-function StepCard({ step }: { step: ExecutionStep }): ReactNode {
-  const { type, host, command, outcome, message, log, checkpoint, completedAt } = step;
+function StepCard({ step, isSuggested }: { step: ExecutionStep; isSuggested: boolean }): ReactNode {
+  const { type, host, outcome, message, log, checkpoint, completedAt } = step;
+  // Only the request decides whether a user may see a command that they have yet to run.
+  const command = isSuggested && outcome === 'not_started' ? '' : step.command;
   const title = formatStepTitle(step);
   const approvers = checkpoint?.approvals.length ? ` by ${checkpoint.approvals.join(', ')}` : '';
   const notes = [

@@ -151,7 +151,7 @@ export function PendingPlanDetails({ details, proposal }: { details: IncidentDet
 
 function PlanItem({ proposal, details }: { proposal: Proposal; details: IncidentDetails }): ReactNode {
   const remediation = details.remediations.find((item) => item.proposal === proposal.id);
-  const label = remediation ? getPlanLabel(remediation) : planLabels.superseded;
+  const label = remediation ? getPlanLabel(remediation, proposal.plan) : planLabels.superseded;
   const context = getPlanContext(details, proposal);
   return (
     <>
