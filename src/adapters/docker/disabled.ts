@@ -10,4 +10,4 @@ async function refuse(): Promise<never> {
 }
 
 /** The `Docker` port of a deployment that cannot change containers. */
-export const disabledDocker: Docker = { inspect: refuse, control: refuse, setMemoryLimit: refuse };
+export const disabledDocker: Docker = { isReadOnly: true, inspect: refuse, control: refuse, setMemoryLimit: refuse };

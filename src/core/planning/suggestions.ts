@@ -9,7 +9,7 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { Risk, SourcedCall, Target } from '../../contracts/remediation/plan.ts';
-import { diffFields } from '../actions/edit.ts';
+import { diffFields, findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
@@ -17,10 +17,12 @@ import { wasHealthy } from '../diagnosis/causes/changes/suspect-change.ts';
 import { deriveActionCalls, type FindingContext, listOptionalCalls } from '../diagnosis/causes/derive.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
+import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { findLastGoodRevision } from '../evidence/cluster/workloads/revisions.ts';
 import { getClusterState } from '../evidence/state/cluster-state.ts';
 import { buildPlan, isAdvised, toSteps } from './build-plan.ts';
 import { addIntents } from './intent/intent.ts';
+import { survivesReconciliation } from './managed-objects.ts';
 import { addOtherFaults } from './other-faults.ts';
 import { findDoubt, type RankedContext } from './recommendation.ts';
 
@@ -204,14 +206,25 @@ function listAdvice(context: FindingContext): SuggestedAction[] {
         refusal: refused,
         executable: false,
       };
+    const place = describeSource(id, context);
     return {
       id,
       params,
       risk: getRisk(id, object),
-      message,
+      message: place ? `${message}; ${place}` : message,
       executable: false,
     };
   });
+}
+
+/** Says where to follow advice about an object that an operator controls. A plan for it would be refused. */
+function describeSource(action: string, { analysis, cluster }: FindingContext): string | undefined {
+  if (findAction(action) === undefined || survivesReconciliation(action)) return undefined;
+  const found = findTarget({ cluster, target: analysis.object });
+  const manager = 'object' in found ? findResourceManager(found.object) : undefined;
+  return manager?.reverts && !manager.isGitOps
+    ? `make the change at the source, because ${manager.name} reverts changes made in the cluster`
+    : undefined;
 }
 
 /** Returns the evidence against the advice to roll back, if there is any. */

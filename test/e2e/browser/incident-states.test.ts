@@ -169,8 +169,8 @@ async function stopVerifying(server: HttpTestServer, type: 'keep' | 'roll_back')
 const expire = async (server: HttpTestServer) => void (await server.until('a plan', () => findPendingApproval(server)));
 
 test.for([
-  ['rejected', 'escalated: needs a manual fix', (server: HttpTestServer) => decide(server, 'rejected')],
-  ['expired', 'escalated: needs a manual fix', expire],
+  ['rejected', 'escalated: not fixed', (server: HttpTestServer) => decide(server, 'rejected')],
+  ['expired', 'escalated: not fixed', expire],
   ['kept', 'escalated: applied, not verified', (server: HttpTestServer) => stopVerifying(server, 'keep')],
   ['rolled-back', 'escalated: fix rolled back', (server: HttpTestServer) => stopVerifying(server, 'roll_back')],
 ] as const)('the page of a plan that is %s says "%s"', { timeout: 600_000 }, async ([name, status, endPlan]) => {

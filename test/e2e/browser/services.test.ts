@@ -50,6 +50,6 @@ test('a manifest added in the console shows its status, history, screenshots and
   await incident.waitFor();
   await check(page, 'manifest');
   await incident.click();
-  await page.getByText('Needs a manual fix').first().waitFor({ timeout: 60_000 });
+  await page.getByText('Mendgate has no fix').first().waitFor({ timeout: 60_000 });
   await check(page, 'incident');
 });

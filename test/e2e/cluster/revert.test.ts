@@ -12,7 +12,7 @@ import { assessRisk } from '../../../src/core/actions/risk.ts';
 import { checkSafety } from '../../../src/core/actions/safety/check-safety.ts';
 import { getDesiredState } from '../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
-import type { ExecutionContext, StepResult } from '../../../src/core/execution/executors/executor.ts';
+import type { ExecutionContext, ObserveContext, StepResult } from '../../../src/core/execution/executors/executor.ts';
 import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
 import { countReadyEndpoints } from '../../../src/core/execution/verification/readers/kubernetes/namespace-health.ts';
 import { createEmptyAnalysis, toSteps } from '../../../src/core/planning/build-plan.ts';
@@ -196,6 +196,12 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
   }
   return {
     steps: steps.map(({ type, ref }) => `${type} ${ref.kind}`),
+    observe: () =>
+      Promise.all(
+        steps.map((step, index) =>
+          getExecutor(step).observe?.(step, { ...base, index, direction: 'forward' } as unknown as ObserveContext),
+        ),
+      ),
     async execute(expected: 'passed' | 'waiting') {
       for (const [index, step] of steps.entries()) {
         const result = await getExecutor(step).dryRun(step, {
@@ -339,4 +345,27 @@ test.each(Object.keys(objects) as Kind[])('%s: recreates it and deletes it again
   expect(await read(ref)).toMatchObject(manifest);
   await plan.rollBack();
   expect(await read(ref)).toBeUndefined();
+});
+
+test.each<[Kind, Fields, Fields]>([
+  ['Role', { rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] }] }, { rules: [] }],
+  [
+    'ClusterRoleBinding',
+    {
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' },
+      subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'web' }],
+    },
+    { subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'wbe' }] },
+  ],
+])('%s: only a user can revert it, and the reader sees that', async (kind, fields, edit) => {
+  const ref: ObjectRef = { kind, name: 'web', ...(kinds[kind].namespaced && { namespace: 'default' }) };
+  await send('POST', ref, { metadata: { name: ref.name }, ...fields });
+  const before = await record(ref);
+  await send('PATCH', ref, edit);
+
+  const plan = await prepare('change.revert', { fields: diffObjects(before, await record(ref)) }, ref);
+  await expect(plan.execute('passed')).rejects.toMatchObject({ code: 'Forbidden' });
+  expect(await plan.observe()).toMatchObject([{ is: 'waiting' }]);
+  await send('PATCH', ref, fields);
+  expect(await plan.observe()).toMatchObject([{ is: 'applied' }]);
 });

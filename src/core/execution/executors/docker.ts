@@ -1,4 +1,4 @@
-import { toMendgateError } from '../../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { type ContainerState, isStopped } from '../../../contracts/probes/observations.ts';
 import { formatMebibytes } from '../../../contracts/probes/report.ts';
 import type { DockerStep } from '../../../contracts/remediation/step.ts';
@@ -15,6 +15,8 @@ export const dockerExecutor: Executor<DockerStep> = {
   async dryRun({ container: id, change, effect }, { ports }) {
     const container = await ports.docker.inspect(id);
     const obstacle = container ? findObstacle(change, container) : missing;
+    if (obstacle === undefined && ports.docker.isReadOnly)
+      throw new MendgateError('Forbidden', 'this server may only read containers', 'Start it with --docker-executor.');
     const result = { ok: obstacle === undefined, message: obstacle ?? 'the container has the expected state' };
     return {
       forward: result,

@@ -54,7 +54,7 @@ export async function buildServicePlans(
   };
 }
 
-/** A server may read containers without being allowed to change them. */
+/** A server without access to Docker cannot plan a fix for a container. */
 function refuseIfDisabled(thrown: unknown): DraftResult {
   const { code, message, hint } = toMendgateError(thrown);
   if (code !== 'Forbidden') throw thrown;

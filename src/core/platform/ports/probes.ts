@@ -44,6 +44,8 @@ export interface ContainerReader {
 
 /** Changes containers by ID. Every call throws `Forbidden` unless an executor endpoint is configured. */
 export interface Docker {
+  /** Set if every change is refused. */
+  readonly isReadOnly?: true;
   inspect(id: string): Promise<ContainerState | undefined>;
   control(id: string, operation: 'start' | 'stop' | 'restart'): Promise<void>;
   setMemoryLimit(id: string, bytes: number): Promise<void>;

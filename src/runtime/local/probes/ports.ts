@@ -49,6 +49,7 @@ export function createProbePorts(access: HostAccess = {}): Pick<Ports, 'prober' 
       throw new MendgateError('NotFound', `the variable ${name} is not set`, hint);
     },
   };
-  if (!dockerExecutor) return { prober, docker: disabledDocker };
-  return { prober, docker: createDocker(dockerExecutor === true ? undefined : dockerExecutor) };
+  if (dockerExecutor) return { prober, docker: createDocker(dockerExecutor === true ? undefined : dockerExecutor) };
+  // Reading a container is enough to plan a fix for a user, and to see that the user has run it.
+  return { prober, docker: docker ? { ...disabledDocker, inspect: createDocker(undefined).inspect } : disabledDocker };
 }

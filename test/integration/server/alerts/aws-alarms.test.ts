@@ -307,11 +307,16 @@ test.for([
   expect(body).toMatchObject({ items: [{ missing: warnings.map((pattern) => expect.stringMatching(pattern)) }] });
 });
 
-test('an action that is not enabled is offered as a command', async () => {
-  const { diagnosis } = await (await start(createDatabase(), { actions: ['ecs.scale'] })).finish();
-  expect(diagnosis?.findings[0]?.actions).toContainEqual(
-    expect.objectContaining({ executable: false, message: expect.stringContaining('--allocated-storage 120') }),
-  );
+test('without an executor role, a fix is suggested with the action that it needs', async () => {
+  const server = await start(createDatabase(), { actions: [] });
+  const request = await server.until('a suggestion', () => findPendingApproval(server));
+  const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+  expect(body).toMatchObject({
+    kind: 'suggestion',
+    plan: { steps: [{ byUser: { reason: 'the action rds.grow-storage is not enabled' } }] },
+    steps: [{ command: expect.stringContaining('--allocated-storage 120') }],
+    dryRun: { missingGrants: expect.stringContaining('"rds.grow-storage"') },
+  });
 });
 
 test.each([{ DbiResourceId: 'db-2' }, { PendingModifiedValues: { EngineVersion: '17' } }, { AllocatedStorage: 500 }])(

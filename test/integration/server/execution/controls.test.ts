@@ -399,16 +399,15 @@ describe('an undo', () => {
   test('goes through Git for an object that Argo CD manages', async () => {
     const server = await start();
     await server.edit('/metadata/annotations/argocd.argoproj.io~1tracking-id', 'shop:apps/Deployment:shop/cart');
-    await server.approve();
-    expect((await server.details()).overview.label).toBe('Needs a commit');
+    expect((await server.pending()).kind).toBe('suggestion');
     await server.edit(limitPath, '128Mi');
     await server.reach('recovered');
     await server.ask('undo');
-    await server.approve();
-    expect((await server.details()).overview.label).toBe('Needs a commit');
+    const { id } = await server.pending();
+    expect((await server.findUndo())?.plan.steps).toMatchObject([{ type: 'git.change', byUser: {} }]);
     await server.resolve(cart);
     await server.pass(600);
-    expect((await server.details()).overview.label).toBe('Needs a commit');
+    expect(await findPendingApproval(server)).toMatchObject({ id, kind: 'suggestion' });
     await server.edit(limitPath, '64Mi');
     expect((await server.reach('escalated')).reason).toContain('The fix was undone');
   });
@@ -446,7 +445,7 @@ test('a change that is only context is planned on request, in place of the pendi
   expect(JSON.stringify(await server.demo.cluster('reader').list('ConfigMap', 'shop-config'))).not.toContain('captrue');
 });
 
-test('with a read-only connection, the next step has the command and the permission group', async () => {
+test('with a read-only connection, the fix is suggested with the grant that it lacks', async () => {
   const denial = new MendgateError('Forbidden', 'cluster demo: no dry-run identity is configured', 'Add it.');
   const server = await start({
     wrapPorts: (ports) => ({
@@ -456,6 +455,7 @@ test('with a read-only connection, the next step has the command and the permiss
       },
     }),
   });
-  await server.reach('escalated');
-  expect((await server.details()).overview.next.text).toMatch(/run `kubectl -n shop .*`--allow workloads=shop`/);
+  expect((await server.until('a suggestion', () => findPendingApproval(server))).kind).toBe('suggestion');
+  const [proposal] = (await server.details()).proposals;
+  expect(proposal?.dryRun?.missingGrants).toContain('"--allow workloads=shop"');
 });

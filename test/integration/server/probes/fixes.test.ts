@@ -1,8 +1,10 @@
 // @module-tag slow
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { createProbePorts } from '../../../../src/runtime/local/probes/ports.ts';
 import { loadReport, saveReview } from '../../../../src/runtime/local/probes/reports.ts';
 import { restrictWorker } from '../../../../src/runtime/local/worker.ts';
 import { buildFixRequests, serve, startDockerStandIn } from '../../../support/probes.ts';
@@ -72,7 +74,19 @@ test("the worker of `apply` leaves the data directory's other work queued", asyn
   expect(server.worker.due().map(({ name }) => name)).toContain('alert');
 });
 
-test('refuses other parameters, stored credentials and a server without an executor', async () => {
+test('a server that may only read containers suggests the fix, and sees that a user has run it', async () => {
+  const docker = await startDockerStandIn({ db: { Status: 'exited', ExitCode: 1 } });
+  const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, ...createProbePorts({ docker: true }) }) });
+  const [body] = await buildFixRequests(server.ports, [{ name: 'db', container: 'db' }]);
+  await server.send('POST', '/api/v1/service-fixes', { as: 'owner', body: { ...body } });
+  expect((await server.until('the suggestion', () => findPendingApproval(server))).kind).toBe('suggestion');
+
+  Object.assign(docker.containers[0] ?? {}, { Status: 'running', ExitCode: 0, StartedAt: server.now() });
+  expect((await server.until('the end', () => findEndedIncident(server))).status).toBe('recovered');
+  expect(docker.writes).toEqual([]);
+});
+
+test('refuses other parameters, stored credentials and a server without access to Docker', async () => {
   const { request, submit } = await setUp(oomKilled);
   const fix = { ...request?.fix, params: { ...request?.fix.params, memoryLimitBytes: 2 ** 40 } };
   expect((await submit({ fix })).status).toBe(422);

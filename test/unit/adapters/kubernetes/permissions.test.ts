@@ -54,7 +54,7 @@ test.each(['unknown', 'nodes=shop', 'routing=', 'routing=a,', 'routing=*', 'rout
 test.each([
   ['service.set-port', 'Service', ['Service'], 'routing=shop'],
   ['change.revert', 'Service', ['Service'], 'routing=shop'],
-  ['change.revert', 'ConfigMap', ['Pod', 'Deployment'], 'workloads=shop'],
+  ['change.revert', 'ConfigMap', ['Pod', 'Pod', 'Deployment'], 'workloads=shop configuration=shop'],
   ['change.recreate', 'Deployment', ['Deployment'], 'recreate-workloads=shop'],
 ])('names the grant that %s on a %s lacks once', (id, target, denied, grant) => {
   const toRef = (kind: string) => ({ kind, namespace: 'shop', name: 'cart' });

@@ -135,16 +135,6 @@ test('strips escape sequences and line breaks from cluster data', async () => {
   expect(text).not.toMatch(/[\u0007\u001b]/);
 });
 
-test('prints a long command unwrapped on its own line', async () => {
-  const name = `orders-${'of-the-northern-region-'.repeat(3)}api`;
-  const paused = deployment(name, [{ number: 1, template: template(name) }], { spec: { replicas: 2, paused: true } });
-  const objects = [...paused, pod('orders-a', { set: replicaSetName(name, 1), ready: true })];
-  // A fix in a protected namespace is manual.
-  for (const { metadata } of objects) metadata.namespace = 'kube-public';
-  const text = await diagnose(writeSnapshot([node('node-1'), ...objects]));
-  expect(text).toContain(` \`kubectl -n kube-public rollout resume deployment/${name}\`.\n`);
-});
-
 test('reports a node shared by unexplained failures once', () => {
   const unhealthy = ['cart', 'web'].map((name) => ({
     ...buildUnexplainedGap({ kind: 'Deployment', namespace: 'shop', name }, 'running but not ready for 900 s'),

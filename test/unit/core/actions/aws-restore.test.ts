@@ -243,7 +243,7 @@ describe('the update of a stack', () => {
   });
 
   test('leaves deploying deleted code to the user as the next step', () => {
-    const remedy = { refused: expect.stringContaining('the commit that was deployed before'), isManual: true };
+    const remedy = { refused: expect.stringContaining('the commit that was deployed before') };
     expect([undo(lambda(), { code: '1' }, { code: '2' }), undoMove(withAlias([]), { code: 'c2' })]).toEqual([
       remedy,
       remedy,
@@ -277,10 +277,10 @@ test('a migration does not block the return to a task definition with the same i
   expect(toPlan(undo(migrated, withHost(1, 'db'), withHost(2, 'bd'))).warnings).toMatchObject([{ rule: 'setting' }]);
 });
 
-test('an action that is not enabled gives a command without the other variables', () => {
+test('an action that is not enabled is left to a user, and its plan has no other variables', () => {
   const result = undo(lambda(), env({ OTHER: 'private', TABLE: 'orders' }), env({ OTHER: 'private', TABLE: 'x' }), []);
   expect(result).toMatchObject({
-    refused: expect.stringMatching(/update-function-configuration .*\["TABLE"\] = "orders"/),
+    plan: { steps: [{ byUser: { reason: 'the action lambda.restore-configuration is not enabled' } }] },
   });
   expect(JSON.stringify(result)).not.toContain('private');
 });

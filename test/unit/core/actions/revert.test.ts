@@ -129,23 +129,6 @@ describe('change.revert', () => {
       { type: 'git.change', changes: [{ before: 'web:2', after: 'web:1' }] },
     ]);
   });
-
-  test('shows the command for RBAC and admission webhooks', () => {
-    const role = (verbs: string[]) => object('Role', 'reader', { rules: [{ verbs }] });
-    expect(revert(role(['get', 'list']), role(['get']))).toMatch(
-      /never changes RBAC.*kubectl -n shop patch role reader .*"test".*\["get","list"\]/,
-    );
-    const hook = (failurePolicy: string) =>
-      object(
-        'ValidatingWebhookConfiguration',
-        'policy',
-        { webhooks: [{ name: 'a' }, { name: 'b', failurePolicy }] },
-        { namespace: undefined },
-      );
-    expect(revert(hook('Ignore'), hook('Fail'))).toMatch(
-      /never changes admission webhooks.*\/webhooks\/1\/failurePolicy","value":"Ignore"/,
-    );
-  });
 });
 
 describe('a change near a credential', () => {
@@ -177,7 +160,7 @@ describe('a change near a credential', () => {
   test('names the lines if the plan or a pull request would have to contain it', () => {
     const [before, after] = [settings({ file: 'a=1\n' }), settings({ file: `a=1\npassword=${password}\n` })];
     expect(revert(before, after)).toMatch(
-      /must not store: run "kubectl -n shop edit configmap settings" and in data.file, remove "password=secret:\w{8}"$/,
+      /must not store: edit ConfigMap shop\/settings, and in data.file, remove "password=secret:\w{8}"$/,
     );
     expect(revert(after, before)).toMatch(/was redacted.*add "password=secret:\w{8}" below "a=1"$/);
     const inGit = (port: number) =>
@@ -256,11 +239,6 @@ describe('change.recreate', () => {
       /Argo CD.*at the source/,
     ],
     [object('PersistentVolumeClaim', 'data'), [], /would not have the data/],
-    [
-      object('RoleBinding', 'reader', { roleRef: { name: 'view' } }),
-      [],
-      /never changes RBAC.*"view".*kubectl -n shop create/,
-    ],
   ])('refuses with a reason (%#)', (manifest, objects, reason) => {
     expect(recreate(manifest, objects)).toMatch(reason);
   });

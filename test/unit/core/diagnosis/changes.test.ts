@@ -326,7 +326,7 @@ describe('the change that explains a failure', () => {
       data.RULES = 'allow all;'.repeat(3000);
     });
     const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [errorsSinceRollout] });
-    expect(finding?.evidence[0]?.note).toMatch(/too large for a plan, so undo it manually/);
+    expect(finding?.evidence[0]?.note).toMatch(/too large for a plan/);
     expect(fixes).toEqual([]);
   });
 
@@ -812,6 +812,25 @@ it('scales a stopped workload to the count that the history has, and quotes even
   const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
   expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
   expect(plan?.reverses?.reason).toBe('compromised');
+});
+
+it.each([
+  ['shows', 330, true],
+  ['does not show an earlier', 3000, false],
+])('%s annotation of the namespace with a change', (_, seconds, isShown) => {
+  const text = 'prices is cut off during the audit';
+  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', annotations: { note: text } } };
+  const objects = [...callers, ...app('prices'), service('prices'), namespace];
+  const cutOff = find(objects, 'Service', 'prices') as KubeObject & { spec: { selector: Record<string, string> } };
+  cutOff.spec.selector = { ...cutOff.spec.selector, audit: 'passed' };
+  const changes = [
+    updated(cutOff, 320, ({ spec }) => delete spec.selector.audit),
+    updated(namespace, seconds, ({ metadata }) => delete metadata.annotations.note),
+  ];
+  const { finding, plan } = investigate({ objects, changes });
+  expect(plan?.reverses).toBeDefined();
+  expect(plan?.reverses?.reason).toBe(isShown ? `Namespace shop: ${text}` : undefined);
+  expect(finding?.analysis.evidence.flatMap(formatWithDiff).join().includes(text)).toBe(isShown);
 });
 
 it('starts a workload that was stopped for a stated reason only on request', () => {

@@ -460,7 +460,7 @@ describe('the workload that used up a node is the cause', () => {
       first: 'node.disk-pressure node-1',
       shown: expect.stringMatching(`video.* was using ${amount}`),
       fixes: [],
-      options: ['node.drain'],
+      options: ['node.drain', 'node.cordon'],
     });
   });
 
@@ -500,7 +500,9 @@ describe('an alert in one namespace keeps the fix for a broken node', () => {
       node('node-1', [condition('KernelDeadlock', 'True', 'DockerHung')]),
       ...app('web', logs, { nodes: ['node-1', 'node-2'] }),
     ];
-    expect(await investigate({ fixtures })).toMatchObject({ [list]: [containing('node.drain')] });
+    expect(await investigate({ fixtures })).toMatchObject({
+      [list]: expect.arrayContaining([containing('node.drain')]),
+    });
   });
 
   test('a project sees no pods of another, and is told what is missing', async () => {

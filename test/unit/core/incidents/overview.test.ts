@@ -512,11 +512,11 @@ test('names the host of a link, and drops a link that disguises it', () => {
   ]);
 });
 
-test('the command that reverts a change to RBAC is the next step', () => {
-  const refusal = 'Mendgate never changes RBAC: to revert it yourself, run `kubectl patch role reader`';
+test('the reason that a change cannot be undone exactly is the next step', () => {
+  const refusal = 'Its earlier value was redacted: edit ConfigMap settings, and set PASSWORD';
   const actions = [
     { id: 'escalate', message: 'Ask the author' },
-    { id: 'change.revert', message: `Revert it; however, ${refusal}`, refusal, isManual: true },
+    { id: 'change.revert', message: `Revert it; however, ${refusal}`, refusal, source: 'history' },
   ];
   const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, actions }] };
   expect(summarize(escalated({ reason: `no plan: ${refusal}`, diagnosis }))).toMatchObject({

@@ -314,11 +314,6 @@ describe('buildPlan', () => {
       [outOfMemory(), { action: raise('9Gi') }],
       /memory limit is 9Gi; the guardrail allows 8Gi/,
     ],
-    [
-      'a protected namespace',
-      [outOfMemory(), { guardrails: { ...guardrails, protectedNamespaces: ['shop'] } }],
-      /protected/,
-    ],
     ['a missing workload', [outOfMemory(), { objects: [] }], /no longer exists/],
     [
       'a workload of an operator, even with GitOps labels',

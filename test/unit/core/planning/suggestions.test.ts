@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
-import { createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
 import {
   app,
@@ -23,7 +21,7 @@ const configMap = (name: string, data: Record<string, string>): KubeObject => ({
   data,
 });
 type Recommendations = NonNullable<AnalysisResult['recommendations']>;
-const listManualMessages = (object: AnalysisResult['object'], ...recommendations: Recommendations) =>
+const listAdvice = (object: AnalysisResult['object'], ...recommendations: Recommendations) =>
   suggestRemediations(
     { ...stuckRollout(), facts: {}, cause: { id: 'x', title: 'x' }, object, recommendations },
     guardrails,
@@ -33,55 +31,31 @@ const listManualMessages = (object: AnalysisResult['object'], ...recommendations
     .map(({ message }) => message);
 const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 
-test.each<[string, AnalysisResult['object'], Recommendations[number], string]>([
-  ['a rollout', cart, { id: 'rollout.resume', message: 'Fix it' }, 'kubectl -n shop rollout resume deployment/cart'],
+const revisions = [
+  replicaSet(2, podTemplate(app({ image: 'cart:2' }))),
+  replicaSet(1, podTemplate(app({ image: 'cart:1' }))),
+];
+
+test.each<[string, Recommendations[number], string[]]>([
+  ['a restart', { id: 'workload.restart', message: 'Restart it if it leaks' }, ['Restart cart']],
   [
     'a replica count',
-    cart,
-    { id: 'workload.scale', message: 'Fix it', params: { replicas: 3 } },
-    'kubectl -n shop scale deployment/cart --replicas=3',
+    { id: 'workload.scale', message: 'Add pods', params: { replicas: 5 } },
+    [expect.stringContaining('to 5 replicas')],
   ],
-  [
-    'a suspended CronJob',
-    { ...cart, kind: 'CronJob' },
-    { id: 'cron.resume', message: 'Fix it' },
-    `kubectl -n shop patch cronjob/cart -p '{"spec":{"suspend":false}}'`,
-  ],
-  [
-    'several nodes',
-    { kind: 'Node', name: 'node-1' },
-    { id: 'node.uncordon', message: 'Fix it', params: { nodes: ['node-1', 'node-2'] } },
-    'kubectl uncordon node-1 node-2',
-  ],
-  [
-    'a selector',
-    { ...cart, kind: 'Service' },
-    { id: 'service.set-selector', message: 'Fix it', params: { selector: { app: 'cart', tier: 'web' } } },
-    'kubectl -n shop set selector service/cart app=cart,tier=web',
-  ],
-  [
-    'nodes that a workload needs',
-    cart,
-    { id: 'node.uncordon', message: 'Fix it', params: { nodes: ['node-1'] } },
-    'kubectl uncordon node-1',
-  ],
-  [
-    'a taint',
-    { kind: 'Node', name: 'node-1' },
-    { id: 'node.uncordon', message: 'Fix it', params: { nodes: ['node-1'], taint: 'works=yes:NoSchedule' } },
-    'kubectl taint nodes node-1 works=yes:NoSchedule-',
-  ],
-])('appends a complete kubectl command for %s', (_, object, recommendation, command) => {
-  expect(listManualMessages(object, recommendation)).toEqual([`Fix it: ${command}`]);
-});
-
-test('omits the command if parameters are missing', () => {
-  const incomplete = [{ id: 'workload.scale', message: 'Run fewer pods' } as const];
-  expect(listManualMessages(cart, ...incomplete)).toEqual(['Run fewer pods']);
+  ['a rollback', { id: 'workload.roll-back', message: 'Go back' }, ['Roll cart back to revision 1']],
+  ['nothing if a value is missing', { id: 'workload.scale', message: 'Run fewer pods' }, []],
+  ['nothing if the action does not apply', { id: 'cron.resume', message: 'Resume it' }, []],
+])('keeps advice, and offers to plan %s', (_, advice, options) => {
+  const analysis = { ...buildAnalysis('x', {}), recommendations: [advice] };
+  const record = toRecord(deployment(podTemplate(app({ image: 'cart:2' }))), ...revisions);
+  const [first, ...others] = suggestRemediations(analysis, guardrails, record);
+  expect(first).toMatchObject({ message: advice.message, executable: false });
+  expect(others).toMatchObject(options.map((message) => ({ message, onRequest: true, executable: false })));
 });
 
 test('strips a leading "Or" from the first suggestion', () => {
-  const [first] = listManualMessages({ ...cart, kind: 'Job' }, { id: 'escalate', message: 'Or contact the owner' });
+  const [first] = listAdvice({ ...cart, kind: 'Job' }, { id: 'escalate', message: 'Or contact the owner' });
   expect(first).toBe('Contact the owner');
 });
 
@@ -94,16 +68,6 @@ test('lists escalation last among default recommendations', () => {
   };
   const ids = suggestRemediations(analysis, guardrails, toRecord()).map(({ id }) => id);
   expect([ids.length > 1, ids.at(-1)]).toEqual([true, 'escalate']);
-});
-
-test('gives the command for a fix in a protected namespace', () => {
-  const [first] = suggestRemediations(
-    outOfMemory(),
-    { ...guardrails, protectedNamespaces: ['shop'] },
-    toRecord(deployment()),
-  );
-  expect(first?.executable).toBe(false);
-  expect(first?.message).toContain(': kubectl -n shop set resources deployment/cart -c app --limits=memory=128Mi');
 });
 
 test('deleting a StatefulSet pod has medium risk', () => {
@@ -148,22 +112,6 @@ test('refers to the source if a manager would revert the change', () => {
   expect(suggestRemediations(outOfMemory(), guardrails, toRecord(argo))[0]).toMatchObject({
     executable: true,
   });
-  const helm = deployment(undefined, { annotations: { 'meta.helm.sh/release-name': 'shop' } });
-  const scale = { id: 'workload.scale', message: 'Scale it to 3', params: { replicas: 3 } };
-  expect(
-    suggestRemediations({ ...buildAnalysis('x', {}), recommendations: [scale] }, guardrails, toRecord(helm))[0]
-      ?.message,
-  ).toBe(
-    'Scale it to 3; also update Helm (release shop), or the next release will revert it: kubectl -n shop scale deployment/cart --replicas=3',
-  );
-  const resume = { ...buildAnalysis('x', {}), recommendations: [{ id: 'rollout.resume', message: 'Resume it' }] };
-  expect(suggestRemediations(resume, guardrails, toRecord(argo))[0]?.message).toBe(
-    'Resume it: kubectl -n shop rollout resume deployment/cart',
-  );
-  const restart = { ...buildAnalysis('x', {}), recommendations: [{ id: 'workload.restart', message: 'Restart it' }] };
-  expect(suggestRemediations(restart, guardrails, toRecord(argo))[0]?.message).toContain(
-    'kubectl -n shop rollout restart',
-  );
 });
 
 test.each<[string, KubeObject[], string | undefined]>([
@@ -201,17 +149,7 @@ test.each<[string, KubeObject, AnalysisResult, RegExp]>([
     },
     /; however, the pod template of cart has no container proxy: if it is injected, change the injector's configuration/,
   ],
-])('marks an action as manual if planning would refuse it: %s', (_, object, analysis, message) => {
+])('gives advice with the reason if planning refuses a fix: %s', (_, object, analysis, message) => {
   const [first] = suggestRemediations(analysis, guardrails, toRecord(object));
   expect(first).toMatchObject({ executable: false, message: expect.stringMatching(message) });
-});
-
-test('marks the revert of a change to RBAC as one for the user', () => {
-  const object = { kind: 'Role', namespace: 'shop', name: 'reader' };
-  const fields = [{ path: ['rules'], before: [{ verbs: ['get', 'list'] }], after: [{ verbs: ['get'] }] }];
-  const { id, title } = suspectChange;
-  const analysis = { ...createEmptyAnalysis(object, { id, title }), suspects: [{ object, fields, confidence: 0.9 }] };
-  expect(suggestRemediations(analysis, guardrails, toRecord())).toContainEqual(
-    expect.objectContaining({ isManual: true, refusal: expect.stringContaining('kubectl -n shop patch role reader') }),
-  );
 });

@@ -227,11 +227,11 @@ function objectTo({ clause, isCertain }: Widening, isUnwanted: boolean): Objecti
   return (isUnwanted ? adviseAgainst : confirmDanger)(`${message}. What is protected now can then be read or changed`);
 }
 
-/** Only the return to the state before the blamed change is known to have been in use. Anything else can grant any access. */
-function listAccessControl({ resource, source }: Effect): Widening[] {
+/** Even an earlier state of a role or a webhook can grant access that somebody has revoked for a reason. */
+function listAccessControl({ resource }: Effect): Widening[] {
   if (!controlsAccess(resource.kind)) return [];
   const clause = `${formatResource(resource)} may allow requests to the Kubernetes API that are refused now`;
-  return (source === 'history' ? possibly : certainly)(clause);
+  return certainly(clause);
 }
 
 function listAwsAccess({ resource, field }: Effect): Widening[] {
