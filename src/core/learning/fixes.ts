@@ -30,6 +30,12 @@ export const isSimulatedIncident = ({ cluster, resource }: Pick<Incident, 'clust
 /** Returns the history that an incident may draw on. */
 export const getDataset = (incident: Incident): Dataset => toDataset(isSimulatedIncident(incident));
 
+/** Returns what an incident is about, whether or not a cause was found. */
+export const getSubject = ({ diagnosis, located, resource, namespace, workload, title }: Incident): Resource =>
+  diagnosis?.findings[0]?.object ??
+  located?.resource ??
+  resource ?? { kind: 'Application', namespace, name: workload ?? title };
+
 /** Identifies a cause on a resource. A simulated cluster has its own history. */
 export function toProblem(
   { tenant, cluster, isSimulated }: Pick<Proposal, 'tenant' | 'cluster'> & { isSimulated: boolean | undefined },

@@ -34,6 +34,7 @@ const coreFeatures = [
   'incidents/collect',
   'incidents/proposals',
   'incidents/questions',
+  'incidents/reported-fixes',
   'notifications',
   'drafting',
 ].map((name) => `src/core/${name}/`);

@@ -4,12 +4,12 @@ import { loadAlertQueries } from '../../diagnosis/alert-query/collect.ts';
 import { getDataset } from '../../learning/fixes.ts';
 import { listSolutions } from '../../learning/graph.ts';
 import { listSpentFixes } from '../../learning/spent-fixes.ts';
+import { recallUserFixes } from '../../learning/user-fixes.ts';
 import type { Background } from '../../llm/investigation/context.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { recallUserFixes } from '../reported-fixes/recall.ts';
 import { emptyReasoning } from './citations.ts';
 
 /** Loads what a model is told besides the evidence: the alerts, retrieved documents, and what was tried before. */

@@ -1,7 +1,7 @@
 // The plan that stands for a fix that a user has made another way. It says what must recover, and has nothing to run.
 
 import type { Json } from '../../../contracts/common/json.ts';
-import { isAwsResource, isKubernetesResource, type Resource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, isKubernetesResource } from '../../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
 import { reportedFixActionId, undiagnosedCause } from '../../../contracts/incidents/fix-report.ts';
@@ -12,6 +12,7 @@ import { toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { isSameObject } from '../../execution/executors/kubernetes/client.ts';
 import { findObject } from '../../execution/verification/readers/kubernetes/cause.ts';
+import { getSubject } from '../../learning/fixes.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
 import type { ControlRecords } from '../controls/list.ts';
 import type { FixEvidence } from './evidence.ts';
@@ -106,12 +107,6 @@ function listUnfixedFindings({ findings, remediations }: Records): FindingRecord
   if (!last.every(({ outcome }) => ['withdrawn', 'expired', 'rejected', 'refused'].includes(outcome))) return [];
   return findings.filter(({ id }) => last.some(({ source }) => source.type === 'finding' && source.finding === id));
 }
-
-/** Returns what an incident is about, whether or not a cause was found. */
-export const getSubject = ({ diagnosis, located, resource, namespace, workload, title }: Incident): Resource =>
-  diagnosis?.findings[0]?.object ??
-  located?.resource ??
-  resource ?? { kind: 'Application', namespace, name: workload ?? title };
 
 function selectVerification(incident: Incident, findings: readonly FindingRecord[]): VerificationSpec {
   const [first] = findings.map(({ analysis }) => analysis);

@@ -110,6 +110,22 @@ function createDatabase(metric = 'FreeStorageSpace') {
   return { ...scenario, instance };
 }
 
+test.for([
+  [200, 'recovered'],
+  [90, 'escalated'],
+] as const)('a fix that a user reports with %i GiB of storage ends as %s', async ([storage, status]) => {
+  const database = createDatabase();
+  const server = await start(database);
+  const { incident } = await server.until('an approval request', () => findPendingApproval(server));
+  database.instance.AllocatedStorage = storage;
+  server.advance(600);
+  const body = { command: 'report_fix', note: 'Added storage' };
+  await server.send('POST', `/api/v1/incidents/${incident}/commands`, { as: 'ada', body });
+  await server.sendAlarm('OK');
+  expect((await server.finish()).status).toBe(status);
+  expect([server.listInputs('ModifyDBInstance'), server.errors]).toEqual([[], []]);
+});
+
 test('an RDS storage alarm reaches a verified fix with one write, although its response is lost', async () => {
   const server = await start(createDatabase());
   const plan = await server.approve();

@@ -132,7 +132,8 @@ describe('the table has a row or a reason for', () => {
   test('every source of plans and every type of step', () => {
     const toTypes = ({ options }: typeof PlanSource | typeof PlanStep) =>
       new Set(options.map(({ shape }) => shape.type.value));
-    expect(new Set(rows.map(({ source }) => source))).toEqual(toTypes(PlanSource));
+    // A reported fix is only verified, so it has no write to guard.
+    expect(new Set([...rows.map(({ source }) => source), 'report'])).toEqual(toTypes(PlanSource));
     expect(new Set(rows.map(({ step }) => step))).toEqual(toTypes(PlanStep));
   });
 

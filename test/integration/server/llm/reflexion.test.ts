@@ -192,14 +192,14 @@ test('autonomous mode asks about a novel failure, runs a known fix, and counts a
 });
 
 const action = 'workload.set-resources';
-test.for<[string, Partial<AutonomySettings>, string | undefined]>([
+test.for<[string, Partial<AutonomySettings>, string]>([
   ['an always-safe action runs', { alwaysSafe: [{ action, name: 'cart' }] }, 'auto_approved'],
   ['it waits on another service', { alwaysSafe: [{ action, name: 'web' }] }, 'rejected'],
   ['it waits below the confidence threshold', { alwaysSafe: [{ action }], minConfidence: 1 }, 'rejected'],
   [
-    'assistant mode only drafts it',
+    'assistant mode only suggests it',
     { alwaysSafe: [{ action }], overrides: [{ namespace: 'shop', mode: 'assistant' }] },
-    undefined,
+    'rejected',
   ],
 ])('%s', async ([, autonomy, decision]) => {
   const server = await startTestServer({ config: configure(autonomy) });

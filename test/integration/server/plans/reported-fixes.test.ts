@@ -6,8 +6,8 @@ import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts
 import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName, requireProposal } from '../../../../src/core/approvals/requests.ts';
 import { loadBackground } from '../../../../src/core/incidents/proposals/background.ts';
-import { recallUserFixes } from '../../../../src/core/incidents/reported-fixes/recall.ts';
 import { loadStrategies } from '../../../../src/core/learning/memory.ts';
+import { recallUserFixes } from '../../../../src/core/learning/user-fixes.ts';
 import { describeUserFixes } from '../../../../src/core/llm/investigation/user-fixes.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem } from '../../../support/server/http.ts';
@@ -121,6 +121,15 @@ describe('"I fixed it another way"', () => {
     const server = await startServer();
     const { incident: id } = await server.openIncident();
     expectProblem(await server.reportFix(id, note, 'vera'), 403, 'Forbidden');
+    const token = await server.send('POST', '/api/v1/tokens', {
+      as: 'owner',
+      body: { name: 'agent', scopes: ['read', 'incidents'] },
+    });
+    const byToken = await server.send('POST', `/api/v1/incidents/${id}/commands`, {
+      headers: { authorization: `Bearer ${token.body.token}` },
+      body: { command: 'report_fix', note },
+    });
+    expect(expectProblem(byToken, 403, 'Forbidden').detail).toMatch(/service token cannot report/);
     for (const text of ['', 'x'.repeat(501)]) expect((await server.reportFix(id, text)).status).toBe(400);
 
     const secret = 'Set the URL to postgres://cart:hunter2hunter2@db/cart';
@@ -172,6 +181,30 @@ describe('"I fixed it another way"', () => {
     await server.reportFix(id);
     const { incident, episode } = await server.untilLearned(id);
     expect([incident.status, episode.outcome]).toEqual(['escalated', 'unknown']);
+  });
+
+  test('finds its baseline in the evidence after the alerts have closed the incident', async () => {
+    const server = await startServer();
+    const { incident: id } = await server.openIncident();
+    await server.setMemoryLimit('1Gi');
+    await server.resolve(cart);
+    await server.reach('closed');
+    await server.pass(1800);
+    await server.reportFix(id);
+    expect((await server.reach('recovered')).reason).toContain('the health of Deployment shop/cart');
+  });
+
+  test('leaves a closed incident closed if it cannot be verified', async () => {
+    const server = await startServer();
+    const { incident: id } = await server.openIncident();
+    const ref = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
+    const patch = [{ op: 'replace', path: '/spec/replicas', value: 0 }] as const;
+    await server.demo.cluster('executor').patch(ref, [...patch], { dryRun: false, manager: 'kubectl-scale' });
+    await server.resolve(cart);
+    await server.reach('closed');
+    await server.reportFix(id, 'Stopped cart');
+    const { incident, episode } = await server.untilLearned(id);
+    expect([incident.status, episode.outcome]).toEqual(['closed', 'unknown']);
   });
 
   test('is refused long after the incident has closed', async () => {

@@ -4,6 +4,7 @@ import type { ApprovalRequest } from '../../../../src/contracts/remediation/reme
 import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
+import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
 import { getValueAt } from '../../../../src/core/platform/common/json.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem } from '../../../support/server/http.ts';
@@ -203,6 +204,9 @@ test('a mixed plan is approved, pauses at the step of a user, and then goes on',
   await server.runSteps(pause);
   expect((await server.untilEnded()).status).toBe('recovered');
   expect(server.listOwnWrites()).toHaveLength(3);
+  expect(await loadEpisodes(server.ports.store, tenant, approval.incident)).toMatchObject([
+    { decision: 'approved', outcome: 'success', isByUser: true, canEarnAutonomy: false },
+  ]);
 });
 
 test('if the step of a user makes things worse, Mendgate asks for the undo and does not run it', async () => {

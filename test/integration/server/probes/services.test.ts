@@ -48,6 +48,19 @@ async function serveStatus(status: number) {
   return Object.assign(state, { url: await serve((_, response) => response.writeHead(state.status).end()) });
 }
 
+test('a fix that a user reports is verified by the probes that failed', async () => {
+  const server = await startTestServer();
+  const { save, pass } = createClient(server);
+  const target = await serveStatus(503);
+  await save([{ name: 'web', url: target.url }]);
+  await pass(10);
+  target.status = 200;
+  const body = { command: 'report_fix', note: 'Restarted the server' };
+  await server.send('POST', `/api/v1/incidents/${(await server.incident()).id}/commands`, { as: 'ada', body });
+  const { status, reason } = await server.until('the verdict', () => findEndedIncident(server));
+  expect([status, reason]).toEqual(['recovered', expect.stringContaining('the probes of web')]);
+});
+
 test('an outage of three services opens one incident, which notifies once and closes on recovery', async () => {
   const server = await startTestServer({ usersWithEmail: ['owner'] });
   const { save, pass, get } = createClient(server);

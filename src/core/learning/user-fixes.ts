@@ -1,21 +1,20 @@
 // Finds what users did about earlier incidents like this one.
 
-import { truncateText } from '../../../contracts/common/text.ts';
-import { compareByTime } from '../../../contracts/common/time.ts';
-import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
-import { getFixNote, undiagnosedCause } from '../../../contracts/incidents/fix-report.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { StrategyUse } from '../../../contracts/learning/strategy.ts';
-import type { RecalledFix, UserFix } from '../../../contracts/learning/user-fix.ts';
-import { toTargetKey } from '../../evidence/format.ts';
-import { isSimulatedIncident, toProblem } from '../../learning/fixes.ts';
-import { listStrategies } from '../../learning/graph.ts';
-import { loadStrategies } from '../../learning/memory.ts';
-import type { Store } from '../../platform/ports/storage.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { loadItem, skipUnreadable } from '../../platform/store/read.ts';
-import { schemas } from '../../platform/store/schemas.ts';
-import { getSubject } from './plan.ts';
+import { truncateText } from '../../contracts/common/text.ts';
+import { compareByTime } from '../../contracts/common/time.ts';
+import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
+import { getFixNote, undiagnosedCause } from '../../contracts/incidents/fix-report.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { StrategyUse } from '../../contracts/learning/strategy.ts';
+import type { RecalledFix, UserFix } from '../../contracts/learning/user-fix.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, skipUnreadable } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
+import { getSubject, isSimulatedIncident, toProblem } from './fixes.ts';
+import { listStrategies } from './graph.ts';
+import { loadStrategies } from './memory.ts';
 
 const limits = { findings: 3, candidates: 30, fixes: 3, diffLength: 1000 };
 
