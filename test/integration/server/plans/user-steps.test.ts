@@ -98,12 +98,14 @@ describe('a suggested plan', () => {
     expect(expectProblem(await server.report(request, 'ada'), 409, 'Conflict').detail).toMatch(/edited in another way/);
   });
 
-  test('is not followed by another one if a user fixes the fault with a value of their own', async () => {
+  test('gives way to a fix with a value of the user, which gets the verdict instead', async () => {
     const server = await startUserStepServer();
     await server.openApprovalRequest();
     await setMemoryLimit(server, '512Mi');
     await pass(server, 180);
-    expect(server.listEvents('approval_requested')).toHaveLength(1);
+    await resolveAlerts(server);
+    const { detail } = await server.until('a verdict', async () => server.listEvents('verification_completed')[0]);
+    expect([detail.verdict, server.listEvents('approval_requested').length]).toEqual(['recovered', 1]);
   });
 
   test('gets its verdict if the alert resolves before Mendgate has seen the change', async () => {

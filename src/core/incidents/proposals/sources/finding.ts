@@ -1,3 +1,4 @@
+import { isSuggested } from '../../../../contracts/remediation/step.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
@@ -127,8 +128,9 @@ export async function rebuildFromFinding(
       : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
   // The precondition is that of another finding. The one of the new plan is checked before it runs.
   const found = findingId === previousId ? diagnoseLatest() : previousFinding;
-  // The problem may come and go. The new plan runs only if it shows again.
-  const mayReturn = 'refused' in found && found.isResolved && !isSpent && hasFiringAlerts(incident);
+  // The problem may come and go. The new plan runs only if it shows again, which a user would not wait for.
+  const isAwaited = !isSpent && !isSuggested(previous.plan) && hasFiringAlerts(incident);
+  const mayReturn = 'refused' in found && found.isResolved && isAwaited;
   const latest = mayReturn ? previousFinding : found;
   if ('refused' in latest) return { ...latest, isCauseMissing: true };
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
