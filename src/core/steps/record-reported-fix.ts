@@ -12,7 +12,7 @@ import { defineStep } from './step.ts';
 
 const id = 'record-reported-fix';
 
-/** Adds to a fix that a user has reported what has changed, and measures its baseline. Verification follows. */
+/** Adds to a fix that a user has made what has changed, and measures its baseline. Verification follows. */
 export const recordReportedFix = defineStep({
   id,
   name: 'Record reported fix',
@@ -25,21 +25,22 @@ export const recordReportedFix = defineStep({
     const initial = await loadRemediationContext(store, input);
     const { source } = initial.remediation.value;
     const [step] = initial.proposal.value.plan.steps;
-    if (source.type !== 'report' || source.by === undefined || step === undefined)
-      throw new MendgateError('Internal', 'no user has reported this fix', 'This is a bug in Mendgate.');
+    if (source.type !== 'report' || step === undefined)
+      throw new MendgateError('Internal', 'this is not a fix that a user has made', 'This is a bug in Mendgate.');
 
+    const claim = source.by === undefined ? undefined : { by: source.by, note: step.title };
     const incident = initial.incident.value;
     const records = await loadControlRecords(store, incident);
     const evidence = await loadFixEvidence(ports, records, listFindingsToEnd(records), now);
     const { plan, planHash } = createProposal(
       { incident, remediation: input.remediation, now },
-      { plan: buildReportedPlan(records, { by: source.by, note: step.title }, evidence), isSimulated: undefined },
+      { plan: buildReportedPlan(records, claim, evidence), isSimulated: undefined },
     );
     const proposal = { ...initial.proposal.value, plan, planHash };
     const start = await buildVerificationStart(ports, { incident, proposal, evidence, by: source.by, step: id, now });
     return commit(store, scope, async () => {
       const context = await loadRemediationContext(store, input);
-      const update = { status: 'verifying', reason: `reported by ${source.by}; verifying recovery` } as const;
+      const update = { status: 'verifying', reason: `${plan.basis}; verifying recovery` } as const;
       const writes = [
         updateItem(schemas.proposal, context.proposal, proposal),
         ...(await buildRemediationUpdate(store, context, now, update)),

@@ -14,6 +14,8 @@ import {
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
+import { buildNoticedFix } from '../incidents/reported-fixes/report.ts';
+import { fromStep } from '../incidents/transitions.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Choice } from '../planning/select-plan.ts';
@@ -68,6 +70,9 @@ export const replan = defineStep({
       async () => {
         const context = await loadRemediationContext(store, input);
         if ('refused' in result) {
+          const isFixedByEdit = result.isResolved && approvalRequest?.value.withdrawnBecause !== undefined;
+          const noticed = isFixedByEdit && (await buildNoticedFix(store, context.incident, fromStep('replan', now)));
+          if (noticed) return { output: { verdict: 'none' }, ...noticed };
           const next = describeRefusal(context.remediation.value, result);
           return {
             output: { verdict: 'none' },

@@ -52,7 +52,7 @@ export function buildReportedPlan(records: Records, claim: Claim | undefined, ev
     rootCause: analysis?.cause.title ?? 'No cause was found',
     evidence: (analysis?.evidence ?? []).map((line, index) => ({ id: `e${index + 1}`, ...line })),
     solution: 'A user made this fix without a plan. Mendgate only verifies it.',
-    basis: claim ? `reported by ${claim.by}` : 'noticed after the incident had closed',
+    basis: claim ? `reported by ${claim.by}` : 'noticed by Mendgate',
     confidence: 0,
     pattern: analysis?.cause.id ?? undiagnosedCause,
     action: { id: reportedFixActionId, params: edit ? { changes: edit.changes as Json } : {}, risk: 'medium' },

@@ -10,12 +10,12 @@ import { assertCoversPlan } from '../../platform/access/tenancy/plans.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
-import { loadControlRecords } from '../controls/list.ts';
+import { type ControlRecords, loadControlRecords } from '../controls/list.ts';
 import { createProposal } from '../proposals/create-proposal.ts';
 import { openRemediation } from '../proposals/open-remediation.ts';
 import { buildRequestedStart } from '../proposals/requested.ts';
 import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
-import { buildReportedPlan } from './plan.ts';
+import { buildReportedPlan, type Claim } from './plan.ts';
 
 /**
  * Records a user's claim to have fixed an incident another way. It withdraws the pending plans, and starts a remediation
@@ -39,7 +39,7 @@ export async function buildFixReport(
   if (note === '') throw new MendgateError('InvalidInput', 'the note is empty', 'Say what you did.');
 
   const incident = stored.value;
-  const { tenant, id, status, remediations, closedAt, closedAs } = incident;
+  const { tenant, id } = incident;
   const records = await loadControlRecords(store, incident);
   const pending = records.remediations.filter((item) => item.status !== 'ended');
   const isRepeat = pending.some(
@@ -59,23 +59,51 @@ export async function buildFixReport(
     );
   for (const { proposal } of pending) await assertCoversPlan(store, approver.value, { tenant, incident: id, proposal });
 
+  const start = await buildStart(store, stored, records, { by: user.id, note }, origin);
+  return combine({ writes: [checkUnchanged(approver)] }, start);
+}
+
+/**
+ * Starts to verify an edit that has made the incident's only plan stale, and has ended its finding.
+ *
+ * @returns Undefined if the incident has other plans in progress.
+ */
+export async function buildNoticedFix(
+  store: Store,
+  stored: Stored<Incident>,
+  origin: Origin,
+): Promise<Transition | undefined> {
+  const records = await loadControlRecords(store, stored.value);
+  if (records.remediations.filter(({ status }) => status !== 'ended').length > 1) return undefined;
+  return buildStart(store, stored, records, undefined, origin);
+}
+
+async function buildStart(
+  store: Store,
+  stored: Stored<Incident>,
+  records: ControlRecords,
+  claim: Claim | undefined,
+  origin: Origin,
+): Promise<Transition> {
+  const incident = stored.value;
+  const { id, status, remediations, closedAt, closedAs } = incident;
   const remediation = deriveId(id, 'report', stored.rev);
-  const plan = buildReportedPlan(records, { by: user.id, note });
   const proposal = createProposal(
     { incident, remediation, now: origin.at },
-    { plan, isSimulated: isSimulatedIncident(incident) },
+    { plan: buildReportedPlan(records, claim), isSimulated: isSimulatedIncident(incident) },
   );
-  const reason = `${user.id} fixed it another way`;
-  const start = { remediation, execution: remediation, reason, input: { isReported: true } };
+  const by = claim?.by ?? 'a user';
+  const reason = `${by} fixed it another way`;
+  const start = { remediation, execution: remediation, by, reason, input: { isReported: true }, isAlreadyMade: true };
   const previous =
     status === 'closed' ? { status, reason: incident.reason, remediations, closedAt, closedAs } : undefined;
   return combine(
-    { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'fix_reported', proposal.id, { message: note })] },
-    await buildRequestedStart(store, stored, { ...start, by: user.id, isAlreadyMade: true }, origin),
+    { log: claim ? [buildEntry(origin, 'fix_reported', proposal.id, { message: claim.note })] : [] },
+    await buildRequestedStart(store, stored, start, origin),
     // A running remediation is not withdrawn when the alerts resolve.
     openRemediation(
       origin,
-      { type: 'report', by: user.id, previous },
+      { type: 'report', by: claim?.by, previous },
       { ...proposal, status: 'executed' },
       { progress: { status: 'running', reason } },
     ),

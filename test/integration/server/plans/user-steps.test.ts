@@ -102,10 +102,8 @@ describe('a suggested plan', () => {
     const server = await startUserStepServer();
     await server.openApprovalRequest();
     await setMemoryLimit(server, '512Mi');
-    await pass(server, 180);
-    await resolveAlerts(server);
-    const { detail } = await server.until('a verdict', async () => server.listEvents('verification_completed')[0]);
-    expect([detail.verdict, server.listEvents('approval_requested').length]).toEqual(['recovered', 1]);
+    expect((await server.untilEnded()).status).toBe('recovered');
+    expect(server.listEvents('approval_requested')).toHaveLength(1);
   });
 
   test('gets its verdict if the alert resolves before Mendgate has seen the change', async () => {
@@ -232,6 +230,6 @@ test('if the step of a user makes things worse, Mendgate asks for the undo and d
   expect(undo.userSteps).toEqual({ direction: 'rollback', positions: [0] });
   expect(undo.confirmation?.message).toMatch(/^The fix made things worse/);
   await server.runSteps(undo);
-  const { detail } = await server.until('the end of the plan', async () => server.listEvents('remediation_closed')[0]);
-  expect([detail.outcome, server.listOwnWrites()]).toEqual(['rolled_back', []]);
+  const { detail } = await server.until('the end of the undo', async () => server.listEvents('rolled_back')[0]);
+  expect([detail.complete, server.listOwnWrites()]).toEqual([true, []]);
 });

@@ -1,4 +1,3 @@
-import { isSuggested } from '../../../../contracts/remediation/step.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
@@ -6,6 +5,7 @@ import type { AnalysisResult, Finding } from '../../../../contracts/diagnosis/di
 import type { FindingRecord } from '../../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../../../contracts/remediation/remediation.ts';
+import { isSuggested } from '../../../../contracts/remediation/step.ts';
 import { hasFiringAlerts } from '../../../alerts/incoming.ts';
 import { suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
 import { needsSymptom } from '../../../diagnosis/causes/registry.ts';
