@@ -64,7 +64,7 @@ function listHints(result: OfflineResult, command: 'diagnose' | 'plan', { verbos
     hasFixes && 'To review the plans, run `mendgate plan` with the same options.',
     plans.length > 0 && 'Nothing was changed. A dry run and an approval need a running server.',
     plans.some(({ cluster, plan }) => cluster === undefined && plan.steps.some(targetsCluster)) &&
-      'A snapshot names no cluster, so check your current kubeconfig context before you run a command.',
+      'The commands name no cluster, so check your current kubeconfig context first.',
     hasOptions && 'To see the fixes that Mendgate does not recommend, add --with-options.',
     !verbose && diagnosis.findings.length > 0 && 'To see all details, add --verbose.',
   ].flatMap((hint) => hint || []);

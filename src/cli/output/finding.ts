@@ -164,8 +164,7 @@ function describeAction({ id, params, message }: SuggestedAction, object: Target
 
 function describeExecution({ executable, inputs, opinion, onRequest }: SuggestedAction): string {
   if (onRequest || opinion?.verdict === 'opposed') return 'only if a user selects it';
-  if (executable)
-    return `${opinion?.verdict === 'recommended' ? 'the LLM recommends it, ' : ''}Mendgate runs this after approval`;
+  if (executable) return `${opinion?.verdict === 'recommended' ? 'the LLM recommends it, ' : ''}Mendgate can plan this`;
   return inputs === undefined ? 'manual' : 'Mendgate asks an approver for the value';
 }
 

@@ -64,7 +64,7 @@ export function formatChoices(request: ApprovalDetails, commandPrefix: string): 
 }
 
 function formatUserChoices(request: ApprovalDetails, commandPrefix: string): string {
-  const { code, incident, unacknowledged } = request;
+  const { code, incident, unacknowledged, takenBy } = request;
   const commands: Record<Answer['id'], string> = {
     ran: `approvals ran ${code}`,
     fixed: `incidents fixed ${shortenIncidentId(incident)} NOTE`,
@@ -73,9 +73,10 @@ function formatUserChoices(request: ApprovalDetails, commandPrefix: string): str
     rejected: `reject ${code}`,
     kept: `reject ${code} --keep-changes`,
   };
-  const take = unacknowledged.length > 0 ? 'Acknowledge and see the command' : 'Tell others that you will run it';
+  const take =
+    unacknowledged.length > 0 ? 'Acknowledge and see the command' : !takenBy && 'Tell others that you will run it';
   return [
-    `   ${take}: ${commandPrefix} approvals take ${code}`,
+    ...(take ? [`   ${take}: ${commandPrefix} approvals take ${code}`] : []),
     ...listAnswers(request).map(({ id, label }) => `   ${label}: ${commandPrefix} ${commands[id]}`),
     request.kind === 'suggestion' ? formatAlternatives(request, commandPrefix) : '',
   ].join('\n');
@@ -188,7 +189,7 @@ export function listPlanBlocks(context: PlanContext, options: FormatOptions): Bl
     ],
     change: [{ name: 'Rating', lines: [`   ${colorize('cyan', 'Rating   ')}${formatRating(level)}`] }],
   };
-  return [
+  const blocks = [
     { name: 'Title', lines: [`   ${colorize('bold', sanitizeLine(plan.title))}`] },
     ...sections.flatMap(({ id, entries, steps = [], inputs = [], changes = [] }) => [
       ...entries.flatMap((entry) => toEntryBlocks(entry, options)),
@@ -199,6 +200,8 @@ export function listPlanBlocks(context: PlanContext, options: FormatOptions): Bl
     ]),
     ...toBlocks('Details', [...facts, ...checks.map(({ message }) => message)], options),
   ];
+  // Nothing asks before a pasted command runs, so every warning comes before it.
+  return [...blocks.filter(({ name }) => name !== 'Run'), ...blocks.filter(({ name }) => name === 'Run')];
 }
 
 /** Only the label of a plain fact fits in the column of labels. */

@@ -5,28 +5,40 @@ import { colorize } from './terminal.ts';
 
 const indent = ' '.repeat(12);
 
-/** Lays out the steps of a plan in order, each with its command and its undo. If a user runs any, they are named `Run`. */
+const formatNote = (text: string): string => colorize('gray', indent + text);
+
+/** Lays out the steps of a plan in order, with their commands and undos. If a user runs any, they are named `Run`. */
 export function listStepBlocks(steps: readonly StepView[], options: FormatOptions): Block[] {
   // A screen may leave out `Steps`, but not what the reader has to run.
   const name = steps.some(({ runBy }) => runBy === 'user') ? 'Run' : 'Steps';
+  const toChange = (lines: string[]): Block[] => (lines.length > 0 ? [{ name, lines, isChange: true }] : []);
   const titles = steps.map((step) => formatStep(step, steps));
-  return toBlocks(name, titles, options).flatMap((title, index) => {
+  const blocks = toBlocks(name, titles, options).flatMap((title, index) => {
     const step = steps[index];
-    const lines = step === undefined || (step.isReference && !options.verbose) ? [] : formatCommands(step);
-    return lines.length > 0 ? [title, { name, lines, isChange: true }] : title;
+    const isShown = step !== undefined && (!step.isReference || options.verbose);
+    return [title, ...toChange(isShown ? formatCommands(step) : [])];
   });
+  return [...blocks, ...toChange(formatUserUndos(steps))];
 }
 
 function formatCommands({ command, patch, undo, runBy, asked, withheld }: StepView): string[] {
-  const note = (text: string) => colorize('gray', indent + text);
   if (withheld === 'objections')
-    return [note("The request shows the command once you acknowledge the policy's objections.")];
+    return [formatNote("The request shows the command once you acknowledge the policy's objections.")];
+  if (asked === 'rollback') return undo ? formatForCopying(undo) : [];
   const format = runBy === 'user' ? formatForCopying : formatForReading;
   return [
     ...(command ? format(command) : []),
-    ...(patch ? [note('Commit this patch:'), ...format(patch)] : []),
-    ...(undo ? [...(asked === 'rollback' ? [] : [note('To undo it:')]), ...format(undo)] : []),
+    ...(patch ? [formatNote('Commit this patch:'), ...format(patch)] : []),
+    ...(undo && runBy === 'mendgate' ? [formatNote('To undo it:'), ...format(undo)] : []),
   ];
+}
+
+/** A user pastes one command after the other, so no undo stands between them. The last step is undone first. */
+function formatUserUndos(steps: readonly StepView[]): string[] {
+  return steps.toReversed().flatMap(({ number, undo, runBy, asked }) => {
+    if (undo === undefined || runBy !== 'user' || asked === 'rollback') return [];
+    return [formatNote(steps.length > 1 ? `To undo step ${number}:` : 'To undo it:'), ...formatForCopying(undo)];
+  });
 }
 
 /** Indentation would change a value that has several lines, and would keep a here-document from ending. */

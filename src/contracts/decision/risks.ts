@@ -14,7 +14,7 @@ const warning = { level: 'warning' } as const;
 const info = { level: 'info' } as const;
 
 /** Lists what can go wrong with a plan: the result of the safety check, and other notices. */
-export function listRisks(context: PlanContext, readers: Readers): Entry[] {
+export function listRisks(context: PlanContext, readers: Readers = 'users'): Entry[] {
   const { plan, kind, confirmation } = context;
   const entries = [
     ...describeSafety(context, readers),
@@ -27,11 +27,11 @@ export function listRisks(context: PlanContext, readers: Readers): Entry[] {
   return entries.map((entry) => (isAccepted && entry.level === 'warning' ? { ...entry, ...info } : entry));
 }
 
-function describeSafety({ plan, kind }: PlanContext, readers: Readers): Entry[] {
+function describeSafety({ plan, kind, isOffline }: PlanContext, readers: Readers): Entry[] {
   const { dangers, toReview, notes } = summarizeSafety(plan);
   const needsConfirmation = (text: string) => plan.toConfirm?.includes(text) === true;
   // Only an approval of the plan asks for the confirmations.
-  const isConfirmed = kind === 'plan_approval' || (kind === undefined && !isSuggested(plan));
+  const isConfirmed = kind === 'plan_approval' || (kind === undefined && !isOffline && !isSuggested(plan));
   const mark = (text: string) => (isConfirmed && needsConfirmation(text) ? `${text} (Confirm separately.)` : text);
   // What must be confirmed about a command is its exact text, which a message never has.
   const hidesConfirmations = readers !== 'users' && plan.steps.some(hasOwnCommand);

@@ -93,14 +93,15 @@ function summarizeAttempts(attempts: readonly string[]): string {
   return omitted > 0 ? `${latest} The incident lists ${omitted} more.` : latest;
 }
 
-function describeReversal({ plan: { reverses }, kind }: PlanContext): Entry[] {
+function describeReversal({ plan: { reverses }, kind, isOffline }: PlanContext): Entry[] {
   if (reverses === undefined) return [];
   const { by = 'an unknown author', at, revision, reason, commits = [] } = reverses;
   const messages = commits.map(({ sha, author, subject }) => `"${subject}" (${shortenRevision(sha)} by ${author})`);
   const author = revision ? `${by} (${revision})` : by;
   const made = at ? `Made by ${author}, and recorded at ${formatUtcMinute(at)}.` : `Made by ${author}.`;
   // In a confirmation, rejecting is an answer to its question.
-  const advice = kind === 'confirmation' ? '' : ' Reject this plan if the change must stay.';
+  const advice =
+    kind === 'confirmation' ? '' : ` ${isOffline ? 'Do not run' : 'Reject'} this plan if the change must stay.`;
   return [
     ...toEntries('Reverses a change', made + advice, { level: 'info' }),
     ...toEntries('Stated reason', reason && `"${reason}"`, { level: 'info' }),

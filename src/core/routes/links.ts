@@ -1,6 +1,7 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { getUserTask } from '../../contracts/decision/request.ts';
 import { withholdCommands } from '../../contracts/decision/steps.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
@@ -127,14 +128,20 @@ function omitRawValues({ previousOutput: _output, edit, inputError, ...details }
 }
 
 /** Whoever has the link need not be a user, so the commands and what they printed are shown only after sign-in. */
-function omitCommands({ report, ...details }: ApprovalDetails): ApprovalDetails {
+function omitCommands({ report, confirmation, ...details }: ApprovalDetails): ApprovalDetails {
   const { plan } = details;
   const steps = plan.steps.map((step) =>
     step.type === 'command' ? { ...step, command: undefined, undo: undefined } : step,
   );
   return {
     ...details,
-    plan: { ...plan, steps },
+    plan: { ...plan, steps, reverses: plan.reverses && { ...plan.reverses, command: undefined } },
+    confirmation: confirmation && {
+      ...confirmation,
+      command: undefined,
+      // The instructions of a runbook can have a command.
+      ...(getUserTask(details) === 'step' && { message: 'The plan waits for a user to run a step.' }),
+    },
     steps: details.steps.map(withholdCommands),
     ...(report && { report: { by: report.by, at: report.at } }),
   };

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { buildCreateStep, buildEvictStep, buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { computePlanHash } from '../../../src/core/planning/plan-hash.ts';
+import { getValueAt } from '../../../src/core/platform/common/json.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import type { Write } from '../../../src/core/platform/ports/storage.ts';
@@ -64,3 +65,13 @@ export const withExecutor = (ports: Ports, override: (cluster: Cluster) => Parti
     },
   },
 });
+
+/** In place of the fix: gives `web` an image that does not exist, so that the plan makes things worse. */
+export const breakWeb: StepEditor = async (_, cluster) => {
+  const path = '/spec/template/spec/containers/0/image';
+  const web = await cluster.get({ kind: 'Deployment', namespace: 'shop', name: 'web' });
+  const image = web && getValueAt(web, path.split('/').slice(1));
+  if (!web || !image?.found) throw new Error('expected the demo shop');
+  const change = { path, before: String(image.value), after: 'registry.example.com/web:missing' };
+  return [buildPatchStep(web, [change], { source: 'state' })];
+};

@@ -7,6 +7,7 @@ import { describeDecision } from '../../../src/contracts/decision/view.ts';
 import { addComments, copyComments } from '../../../src/contracts/incidents/comments.ts';
 import { opinionLabel } from '../../../src/contracts/llm/opinion.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
+import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { renderDecision } from '../../../src/core/notifications/email-blocks.ts';
 
 const at = '2026-03-01T09:00:00.000Z';
@@ -61,9 +62,9 @@ test.each([
     'Switch the mode',
     'Looks right',
     'Do not approve',
-    'A rule asks',
   ];
-  expect(render().match(new RegExp(parts.join('|'), 'g'))).toEqual(parts);
+  // The policy's reason is a detail.
+  expect(render().match(new RegExp(`${parts.join('|')}|A rule asks`, 'g'))).toEqual(parts);
 });
 
 test('only users see the output of a command and the raw values of an edit', () => {
@@ -71,6 +72,35 @@ test('only users see the output of a command and the raw values of an edit', () 
   const edited = { ...context, edit, inputError: 'private', previousOutput: { step: 1, text: 'private' } };
   const count = (readers: Readers) => JSON.stringify(describeDecision(edited, readers)).split('private').length - 1;
   expect([count('users'), count('mailbox'), count('channel')]).toEqual([3, 0, 0]);
+});
+
+test('a message has no command of a step, an instruction or a confirmation, and cannot approve one', () => {
+  const step = {
+    type: 'command',
+    title: 'Flush the cache',
+    ref: plan.target,
+    source: 'llm',
+    effect: 'lossy',
+    idempotent: false,
+    byUser: { reason: 'the model wrote it' },
+    command: { program: 'kubectl', args: ['exec', 'cache-0', '--', 'redis-cli', 'FLUSHALL'] },
+  } as PlanStep;
+  const message = 'This runs FLUSHALL.';
+  const warnings = [{ rule: 'unknown', message, needsConfirmation: true as const }];
+  const userSteps = { direction: 'forward' as const, positions: [0] };
+  const choice = { label: 'Stop', next: 'close' } as const;
+  const paused: PlanContext = {
+    plan: { ...plan, steps: [step], warnings, toConfirm: [message] },
+    kind: 'confirmation',
+    userSteps,
+    confirmation: { topic: 'step 0', message, userSteps, approved: choice, rejected: choice, expired: choice },
+  };
+  expect(formatPlan(paused)).toMatch(/from the model.*\nkubectl .*FLUSHALL/s);
+  for (const readers of ['mailbox', 'channel'] as const) {
+    const view = describeDecision(paused, readers);
+    expect(JSON.stringify(view)).not.toContain('FLUSHALL');
+    expect(view.answers.map(({ id }) => id)).toEqual(['rejected']);
+  }
 });
 
 test("a model's cause is labeled as its opinion", () => {

@@ -186,8 +186,7 @@ test('prevents untrusted text from injecting escape sequences or output lines', 
   const output = formatEvent(entry, withoutDryRun, 'mendgate') ?? '';
   expect(findControlCharacters(output)).toEqual([]);
   expect(output).not.toMatch(/^ {2}dry run/m);
-  expect(output).not.toContain('Accepted by the API server');
-  expect(formatEvent(entry, proposal, 'mendgate')).toContain('Dry run: Accepted by the API server');
+  expect(output).toContain('Rating: ');
   const opened = { ...entry, event: 'incident_opened', detail: { title: forged } } as const;
   expect(findControlCharacters(formatEvent(opened, undefined, 'mendgate') ?? '')).toEqual([]);
 });

@@ -21,7 +21,7 @@ async function expectOneScreen(server: HttpTestServer, { incident, code }: Appro
   const text = formatRequest(request, 'mendgate');
   expect(text.split('\n').length - request.plan.diff.trimEnd().split('\n').length, text).toBeLessThanOrEqual(40);
   expect(shown.split('\n').length, shown).toBeLessThanOrEqual(40);
-  expect(shown.match(/% confidence|Confidence:/g), shown).toHaveLength(1);
+  expect(shown.match(/% confidence|Rating /g), shown).toHaveLength(1);
 }
 
 /** Starts an outage, approves its plans and waits for the incident to end. */

@@ -2,13 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediation/step.ts';
-import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
-import { getValueAt } from '../../../../src/core/platform/common/json.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem } from '../../../support/server/http.ts';
-import { addPreparation, allowPreparation, withSteps } from '../../../support/server/plans.ts';
+import { addPreparation, allowPreparation, breakWeb, withSteps } from '../../../support/server/plans.ts';
 import { type TestServer, tenant } from '../../../support/server/test-server.ts';
 import { inAssistantMode, startUserStepServer, withoutWriteAccess } from '../../../support/server/user-steps.ts';
 
@@ -210,20 +208,10 @@ test('a mixed plan is approved, pauses at the step of a user, and then goes on',
 });
 
 test('if the step of a user makes things worse, Mendgate asks for the undo and does not run it', async () => {
-  const breakWeb = (ports: Ports) =>
-    withSteps(ports, async (_, cluster) => {
-      const web = await cluster.get({ kind: 'Deployment', namespace: 'shop', name: 'web' });
-      if (web === undefined) throw new Error('expected the demo shop');
-      const path = '/spec/template/spec/containers/0/image';
-      const before = getValueAt(web, path.split('/').slice(1));
-      const change = {
-        path,
-        before: before.found ? String(before.value) : '',
-        after: 'registry.example.com/web:missing',
-      };
-      return [buildPatchStep(web, [change], { source: 'state' })];
-    });
-  const server = await startUserStepServer({ config: inAssistantMode, wrapPorts: breakWeb });
+  const server = await startUserStepServer({
+    config: inAssistantMode,
+    wrapPorts: (ports) => withSteps(ports, breakWeb),
+  });
   const request = await server.openApprovalRequest();
   await server.runSteps(request);
   const undo = await server.untilNextRequest(request);

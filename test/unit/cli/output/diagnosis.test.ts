@@ -70,19 +70,32 @@ test('prints evidence, affected workloads and fixes for each finding within 80 c
   );
 });
 
+/** Commands are shown in full, so they do not count toward the height of a screen. */
+const omitCommands = (text: string): string[] =>
+  text
+    .replace(/(\n +To undo [^\n]*)?\n\nkubectl .*?\n(?=\n)/gs, '')
+    .trimEnd()
+    .split('\n');
+
+test('the commands of a plan follow every warning, and their undos come last', async () => {
+  const { stdout } = await mendgate('plan', '--snapshot', repoPath('examples/incidents/two-faults.tar.gz'));
+  expect(stdout).toMatch(/Danger: .*\nkubectl .* 2\. .*\nkubectl .*To undo step 2:.*To undo step 1:\n\nkubectl /s);
+  expect(stdout).not.toMatch(/\nkubectl .*Warning|Confirm\s+separately/s);
+});
+
 test.for(['two-faults', 'memory-leak', 'slow-partner'])(
   'the plan for %s fits on a screen, and says each thing once',
   async (name) => {
     const { stdout } = await mendgate('plan', '--snapshot', repoPath(`examples/incidents/${name}.tar.gz`));
-    const lines = stdout.trimEnd().split('\n');
+    const lines = omitCommands(stdout);
     expect(lines.length, stdout).toBeLessThanOrEqual(40);
     // Without its label or its sign, a line of the cause's diff would equal one of the plan's.
     const statements = lines
       .map((line) => line.replace(/^ {3}[A-Z][a-z ]{8}|^ +[-+]/, '').trim())
       .filter((line) => line.length > 12);
     expect(statements).toEqual([...new Set(statements)]);
-    expect(stdout.match(/%\s+confidence/g)).toHaveLength(1);
-    expect(stdout.includes('Known danger')).toBe(name === 'two-faults');
+    expect(stdout.match(/%\s+confidence|Rating /g)).toHaveLength(1);
+    expect(/Rating +Danger/.test(stdout)).toBe(name === 'two-faults');
     expect(stdout.match(/Revert|Roll /g) ?? []).toHaveLength(name === 'slow-partner' ? 0 : 1);
   },
 );
@@ -94,7 +107,7 @@ test('an evidence gap counts toward the height of the screen', async () => {
   writeFileSync(join(directory, 'broken.json'), '{');
   const { stdout } = await mendgate('plan', '--snapshot', directory);
   expect(stdout).toContain('unreadable files: broken.json');
-  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
+  expect(omitCommands(stdout).length, stdout).toBeLessThanOrEqual(40);
 });
 
 test('uses the terminal width and prints all evidence with --verbose', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { formatPlan } from '../../../../src/cli/output/plan.ts';
+import { getFormatOptions } from '../../../../src/cli/output/screen.ts';
 import { shortenDiff } from '../../../../src/cli/output/short-diff.ts';
 import { toApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
@@ -25,11 +26,12 @@ const plan: Plan = {
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 };
 
-test('a plan with an effect to confirm is not shown as low risk', () => {
-  const toConfirm = ['The data in an emptyDir volume is lost.'];
-  expect(formatPlan({ plan })).toContain('low risk');
-  expect(formatPlan({ plan: { ...plan, toConfirm } })).toContain('elevated risk');
-  expect(formatPlan({ plan: { ...plan, toConfirm, action: { ...plan.action, risk: 'high' } } })).toContain('high risk');
+test('a plan has one rating, and its risk and confidence are details', () => {
+  expect(formatPlan({ plan })).toMatch(/Rating +Routine/);
+  expect(formatPlan({ plan })).not.toMatch(/risk|confidence/i);
+  const verbose = getFormatOptions(true);
+  expect(formatPlan({ plan }, verbose)).toMatch(/Risk: low\s+Confidence: 80%/);
+  expect(formatPlan({ plan: { ...plan, toConfirm: ['Its data is lost.'] } }, verbose)).toContain('Risk: elevated');
 });
 
 /** Formats a checkpoint that follows a step with this output. */
@@ -37,6 +39,7 @@ function formatCheckpoint(log: string): string {
   const confirmation = {
     command: 'systemctl restart cache',
     approved: { next: 'execute' },
+    rejected: { next: 'close' },
     expired: { label: 'Stop' },
   };
   const request = { proposal: 'p', kind: 'confirmation', status: 'pending', approvals: [], confirmation };

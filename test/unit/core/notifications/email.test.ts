@@ -23,6 +23,8 @@ const buildContext = (overrides: { plan?: object; alert?: string; name?: string 
     what: `Alert ${overrides.alert ?? 'KubePodCrashLooping'} fired.`,
   },
   approvalRequest: {
+    kind: 'plan_approval',
+    status: 'pending',
     code: 'bcdfg',
     expiresAt: '2026-03-01T12:00:00.000Z',
     severity: 'critical',
