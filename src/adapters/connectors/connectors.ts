@@ -1,6 +1,11 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import { type ConnectionSpec, type ConnectionTest, formatAddress } from '../../contracts/connectors/connection.ts';
+import {
+  type ConnectionSpec,
+  type ConnectionTest,
+  formatAddress,
+  toConnectionInfo,
+} from '../../contracts/connectors/connection.ts';
 import type { ConnectorRequest, ConnectorResponse, ConnectorResult } from '../../contracts/connectors/request.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
 import type { ConnectionLookup, Connectors } from '../../core/platform/ports/connectors.ts';
@@ -114,7 +119,7 @@ export function createConnectors(lookup: ConnectionLookup, resolve = systemResol
     run,
     async describe(scope, name) {
       const spec = await lookup.findConnection(scope, name);
-      return spec && { name, type: spec.type, readOnly: spec.readOnly, address: formatAddress(spec) };
+      return spec && toConnectionInfo({ name, spec });
     },
     async test(scope, name) {
       const spec = await lookup.findConnection(scope, name);

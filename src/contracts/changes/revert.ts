@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
+import { commandActionId } from '../remediation/command.ts';
 import { listCalls, patchActionId, sequenceActionId } from '../remediation/sequence.ts';
 import { FieldDiff, FieldPath } from './change.ts';
 import { Commit } from './commits.ts';
@@ -22,7 +23,7 @@ export const includesRevert = (call: { id: string; params: Record<string, unknow
 
 /** Whether an action's parameters can write any field, so that no user, runbook or API caller may supply them. */
 export const hasRawParams = (id: string): boolean =>
-  isRevertAction(id) || id === patchActionId || id === sequenceActionId;
+  isRevertAction(id) || [patchActionId, sequenceActionId, commandActionId].includes(id);
 
 /** Whether an action returns objects to a state that they have had. */
 export const restoresHistory = (id: string): boolean => id === 'workload.roll-back' || isRevertAction(id);

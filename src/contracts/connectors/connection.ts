@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { AwsRegion } from '../aws/resources.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { type CredentialType, Name } from './credential.ts';
-import type { ConnectionType } from './request.ts';
+import type { ConnectionInfo, ConnectionType } from './request.ts';
 
 const Host = z.union([z.hostname(), z.ipv6()], 'must be a host name or IP address, without a port');
 /** A TCP port. */
@@ -29,7 +29,14 @@ export const databaseAddress = {
   tls: z.enum(['verify-full', 'require', 'disable']).default('verify-full'),
   ca: Certificates.optional(),
 };
-const database = { ...common, ...databaseAddress };
+const database = {
+  ...common,
+  ...databaseAddress,
+  allowModelSql: z
+    .boolean()
+    .optional()
+    .describe("Lets Mendgate run a model's statement, after the approvers have confirmed its exact text"),
+};
 const api = {
   ...common,
   url: BaseUrl,
@@ -153,6 +160,18 @@ export function formatAddress(spec: ConnectionSpec): string {
       return [spec.url, ...spec.allowedOrigins].join(', ');
   }
 }
+
+/** Whether an owner lets Mendgate run a model's statement on a connection. */
+export const allowsModelSql = (spec: ConnectionSpec): boolean => 'allowModelSql' in spec && spec.allowModelSql === true;
+
+/** Returns what a plan knows about a connection. */
+export const toConnectionInfo = ({ name, spec }: NamedConnection): ConnectionInfo => ({
+  name,
+  type: spec.type,
+  readOnly: spec.readOnly,
+  ...(allowsModelSql(spec) && { allowModelSql: true }),
+  address: formatAddress(spec),
+});
 
 /** The label of a connection to which any project's approvers can approve writes. */
 export const sharedAccess = 'read-write, shared';

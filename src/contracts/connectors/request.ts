@@ -10,6 +10,8 @@ export const ConnectionInfo = z.strictObject({
   name: z.string(),
   type: ConnectionType,
   readOnly: z.boolean(),
+  /** Set if an owner lets Mendgate run a model's statement on it. */
+  allowModelSql: z.literal(true).optional(),
   /** Where it leads, without secrets, such as `app@db.internal:5432/shop`. */
   address: z.string(),
 });

@@ -40,6 +40,7 @@ export const SafetyRuleId = z.enum([
   'source',
   'rendered-effects',
   'unknown-effect',
+  'command',
   'unread-objects',
   'weak-link',
   'setting',

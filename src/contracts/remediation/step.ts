@@ -181,6 +181,10 @@ export const CommandStep = StepBase.extend({
   command: Command.optional(),
   /** Only a user runs it. */
   undo: Command.optional(),
+  /** What can be lost, in the words of its author. */
+  loss: z.string().optional(),
+  /** What the command guard has noticed in the command, as sentences that do not quote it. */
+  cautions: z.array(z.string()).optional(),
 });
 export type CommandStep = z.infer<typeof CommandStep>;
 

@@ -3,7 +3,7 @@ import type { FieldPath } from '../../contracts/changes/change.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
-import type { AwsStep, FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
+import type { AwsStep, CommandStep, FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { RollbackOptions } from './kubernetes-steps.ts';
 
@@ -36,6 +36,12 @@ export type Write = {
 /** A step that changes an AWS resource, before planning adds the source of its values. */
 export type AwsStepDraft = Omit<AwsStep, 'source'>;
 
+/** A command, and the number of writes that come before it. */
+export type CommandStepDraft = CommandStep & { writesBefore: number };
+
+/** A step that is not a Kubernetes write. */
+export type StepDraft = AwsStepDraft | CommandStepDraft;
+
 /** What an action would do. The plan's steps, diff and rollback are derived from `writes`, in order. */
 export interface ActionDraft {
   title: string;
@@ -45,8 +51,8 @@ export interface ActionDraft {
   omitted?: string[];
   /** The fields of an AWS target that it cannot restore. */
   omittedPaths?: readonly FieldPath[];
-  /** Steps outside Kubernetes. They run after the writes. */
-  steps?: AwsStepDraft[];
+  /** The steps that are not writes. Changes in AWS run after the writes. */
+  steps?: StepDraft[];
   /** Replaces the diff of the writes. */
   diff?: string;
   /** Replaces the blast radius of the writes. */

@@ -7,6 +7,7 @@ import { growStorage, redriveQueue } from './aws/data.ts';
 import { recreateObject, revertChange } from './changes/release.ts';
 import { objectActions } from './objects/registry.ts';
 import { patchObject } from './patch-object.ts';
+import { runCommand } from './run-command.ts';
 import { defineSequence } from './sequence.ts';
 import { setCommand, setEnv, setImage, setProbe } from './workloads/containers.ts';
 import {
@@ -60,7 +61,7 @@ const sequence = defineSequence(findAction);
 
 /** Returns the executable action with this id, if there is one. */
 export function findAction(id: string): Action | undefined {
-  return [...actions, repeatChange, sequence].find((action) => action.id === id);
+  return [...actions, repeatChange, runCommand, sequence].find((action) => action.id === id);
 }
 
 /** Pairs each object of a call with the action that changes it. A sequence and the undoing of a release have several. */

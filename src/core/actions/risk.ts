@@ -15,13 +15,14 @@ const sensitiveField =
 export function assessRisk({ id, risk }: Action, steps: readonly PlanStep[]): ActionCall['risk'] {
   if (restoresHistory(id)) return steps.some(isSensitive) ? 'high' : risk;
   // New values for a route or a volume reach further than the pods of one workload.
-  const isWide = ({ ref, source }: PlanStep) =>
-    !isRestored(source) && ![...templateKinds, 'Pod', 'ConfigMap'].includes(ref.kind);
+  const isWide = ({ ref, source, effect }: PlanStep) =>
+    effect !== 'read_only' && !isRestored(source) && ![...templateKinds, 'Pod', 'ConfigMap'].includes(ref.kind);
   return hasRawParams(id) && steps.some((step) => isSensitive(step) || isWide(step)) ? 'high' : risk;
 }
 
 function isSensitive(step: PlanStep): boolean {
   if (step.type === 'git.change') return isSensitive(step.equivalent);
+  if (step.type === 'command') return step.effect !== 'read_only';
   if (step.type === 'aws.change')
     return step.effect === 'irreversible' || step.change.action === 'autoscaling.set-size';
   if (sensitiveKinds.includes(step.ref.kind)) return true;

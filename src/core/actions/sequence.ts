@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { commandActionId } from '../../contracts/remediation/command.ts';
 import {
   maxSequenceLength,
   patchActionId,
@@ -13,7 +14,7 @@ import { listChangedFields, listFields, overwritesEdit } from '../evidence/chang
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import type { Action, ActionDraft, Write } from './action.ts';
+import type { Action, ActionDraft, ActionRefusal, CommandStepDraft, Write } from './action.ts';
 import { draftAction } from './draft.ts';
 import { diffFields } from './edit.ts';
 import { toDraft } from './objects/define.ts';
@@ -23,7 +24,7 @@ import { isOnlyRestart } from './restart.ts';
 /** The other parameters are the values that an approver entered for a patch. */
 const Sequence = z.object({ steps: z.array(SequenceStep).min(1).max(maxSequenceLength) }).catchall(Json);
 
-/** Defines the action that runs Kubernetes actions in order. Each is drafted on the state that the earlier ones leave. */
+/** Defines the action that runs Kubernetes actions and commands in order. Each is drafted on the state that the earlier ones leave. */
 export const defineSequence = (findAction: (id: string) => Action | undefined): Action<z.infer<typeof Sequence>> => ({
   id: sequenceActionId,
   title: 'Make several changes',
@@ -35,28 +36,46 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
   params: Sequence,
   build({ steps, ...entered }, context) {
     const drafts: ActionDraft[] = [];
+    const commands: CommandStepDraft[] = [];
+    // Writes are joined only between two commands, because a command can depend on the order.
+    const settled: Write[] = [];
     let writes: Write[] = [];
     for (const [index, { id, target, params, source }] of steps.entries()) {
       const action = id === sequenceActionId ? undefined : findAction(id);
-      if (action === undefined || action.group === 'aws' || isAwsResource(target))
+      if (action === undefined || action.group === 'aws' || (isAwsResource(target) && id !== commandActionId))
         return { refused: `${id} cannot be one of several steps` };
       const call = { params: id === patchActionId ? { ...params, ...entered } : params };
-      const draft = draftAction(action, call, { ...context, target, cluster: withWrites(context.cluster, writes) });
+      const cluster = withWrites(context.cluster, [...settled, ...writes]);
+      const draft = draftAction(action, call, { ...context, target, cluster });
       if ('refused' in draft) return { refused: `step ${index + 1}: ${draft.refused}` };
       // The title would otherwise describe a value that is never written.
       if (draft.writes.some((write) => overwritesWrite(writes, write)))
         return { refused: `step ${index + 1} changes a field again: make all edits of a field in one step` };
+      if (draft.writes.some(({ object }) => settled.some((other) => toObjectKey(other.object) === toObjectKey(object))))
+        return { refused: `step ${index + 1} changes an object again: make all its changes before or after a command` };
       drafts.push(draft);
       writes = draft.writes.map((write) => attributeWrite(markRestart(write), source)).reduce(addWrite, writes);
+      for (const step of draft.steps?.filter((item) => item.type === 'command') ?? []) {
+        settled.push(...joinRestarts(writes.splice(0)));
+        commands.push({ ...step, writesBefore: settled.length });
+      }
     }
-    const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
-    const summary = {
-      title: drafts.map(({ title }) => title).join('; then '),
-      solution: [...new Set(drafts.map(({ solution }) => solution))].join(' '),
-    };
-    return { ...toDraft(summary, joinRestarts(writes)), ...(omitted.length > 0 && { omitted }) };
+    return joinDrafts(drafts, [...settled, ...joinRestarts(writes)], commands);
   },
 });
+
+function joinDrafts(drafts: ActionDraft[], writes: Write[], commands: CommandStepDraft[]): ActionDraft | ActionRefusal {
+  const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
+  const summary = {
+    title: drafts.map(({ title }) => title).join('; then '),
+    solution: [...new Set(drafts.map(({ solution }) => solution))].join(' '),
+  };
+  return {
+    ...(writes.length === 0 && drafts[0] ? { ...drafts[0], ...summary } : toDraft(summary, writes)),
+    ...(commands.length > 0 && { steps: commands }),
+    ...(omitted.length > 0 && { omitted }),
+  };
+}
 
 /** Returns an object as a patch or creation leaves it. */
 export const getWrittenObject = memoizeByObject(

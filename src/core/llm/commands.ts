@@ -9,7 +9,13 @@ import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/gua
 import { allowed, pickStrictest, refuse, review } from '../policy/command-guard/verdict.ts';
 import { type Code, replaceCode } from './markdown-code.ts';
 import { isCitedCode, isConfiguredCode } from './quoted-code.ts';
-import { type Configuration, hasUnknownName, markUnknownNames, quotedMark, toConfiguration } from './unknown-names.ts';
+import {
+  type Configuration,
+  listUnknownNames,
+  markUnknownNames,
+  quotedMark,
+  toConfiguration,
+} from './unknown-names.ts';
 
 /** What the text of a model is checked against. */
 export interface TextChecks {
@@ -77,7 +83,7 @@ export function checkMessage(message: string, configuration: Configuration | und
 
 /** Returns the guard's verdict, or a refusal if the command has an image, address or identity that is not configured. */
 const judgeCommand = (command: string, { guard, configuration }: TextChecks): GuardResult =>
-  hasUnknownName(command, configuration)
+  listUnknownNames(command, configuration).length > 0
     ? refuse('unknown-name', 'The command has an unknown name.')
     : guard({ command });
 

@@ -95,7 +95,8 @@ function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
   return isHost ? host : undefined;
 }
 
-const hasWholeName = (source: Configuration | undefined, name: string): boolean =>
+/** Whether a configuration has a lowercase name, and not only as a part of another. */
+export const hasWholeName = (source: Configuration | undefined, name: string): boolean =>
   new RegExp(`(?<![\\w.-])${escapeRegExp(name)}(?!\\.?[\\w-])`).test(source?.text ?? '');
 
 const trimPunctuation = (match: string): string => match.replace(/[.,:]+$/, '');
@@ -107,11 +108,12 @@ function findUnknownPart(text: string, match: string, offset: number, configurat
   return part === undefined || hasWholeName(configuration, part) ? undefined : part;
 }
 
-/** Whether a text has an image, address or identity that the configuration does not have as a whole. */
-export const hasUnknownName = (text: string, configuration: Configuration | undefined): boolean =>
-  [...text.matchAll(namePattern)].some(
-    (match) => findUnknownPart(text, match[0], match.index, configuration) !== undefined,
-  );
+/** Lists the images, addresses and identities in a text that the configuration does not have as a whole. */
+export const listUnknownNames = (text: string, configuration: Configuration | undefined) =>
+  [...text.matchAll(namePattern)].flatMap(({ 0: match, index }) => {
+    const part = findUnknownPart(text, match, index, configuration);
+    return part === undefined ? [] : { name: trimPunctuation(match), part };
+  });
 
 /**
  * Marks each image, address and identity in a text that the configuration does not have as a whole. Without one, it marks all.

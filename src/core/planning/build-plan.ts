@@ -6,6 +6,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import { simulationNote } from '../../contracts/deployment/simulation.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { commandActionId } from '../../contracts/remediation/command.ts';
 import {
   type ActionCall,
   getOrigin,
@@ -15,7 +16,7 @@ import {
   type SourcedCall,
   type Target,
 } from '../../contracts/remediation/plan.ts';
-import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
+import { listCalls, patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
 import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import {
   attributeValues,
@@ -23,7 +24,7 @@ import {
   type ValueSource,
   type ValueSources,
 } from '../../contracts/remediation/value-source.ts';
-import type { Action, ActionContext, ActionDraft, ActionRefusal, AwsStepDraft, Write } from '../actions/action.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, StepDraft, Write } from '../actions/action.ts';
 import { draftAction } from '../actions/draft.ts';
 import { findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
@@ -94,6 +95,9 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   const isInvented = isFromLlm && isRevertAction(action.id) && !findSuspect(analysis, call);
   if (isInvented || (hasRawParams(action.id) && options.chosenBy !== undefined))
     return { refused: `only a diagnosis can supply the values of ${action.id}: choose another action` };
+  // The guard judges a command when a model's finding is validated, and nowhere else.
+  if (!isFromLlm && listCalls(call).some(({ id }) => id === commandActionId))
+    return { refused: 'only the finding of an LLM can have a command: choose another action' };
   // An LLM's actions are checked against the evidence instead, when its finding is validated.
   if (
     options.chosenBy === undefined &&
@@ -299,16 +303,22 @@ const withUid = (object: KubeObject): KubeObject => ({
 });
 
 /** Builds the steps of a draft. Their values have the given source, unless a write names another. */
-export const toSteps = (
-  { writes, steps = [] }: { writes: readonly Write[]; steps?: readonly (PlanStep | AwsStepDraft)[] },
+export function toSteps(
+  { writes, steps = [] }: { writes: readonly Write[]; steps?: readonly (PlanStep | StepDraft)[] },
   source: ValueSource,
-): PlanStep[] => [
-  ...writes.map((write) => ({
+): PlanStep[] {
+  const all: PlanStep[] = writes.map((write) => ({
     ...toStep({ ...write, source: write.source ?? source }),
     ...(write.fieldSources && { fieldSources: write.fieldSources }),
-  })),
-  ...steps.map((step) => ({ ...step, source })),
-];
+  }));
+  for (const [index, step] of steps.entries()) {
+    if ('writesBefore' in step) {
+      const { writesBefore, ...command } = step;
+      all.splice(writesBefore + index, 0, command);
+    } else all.push({ ...step, source });
+  }
+  return all;
+}
 
 function toStep(write: Write & { source: ValueSource }): PlanStep {
   switch (write.verb) {
@@ -330,6 +340,7 @@ function describeRollback(steps: readonly PlanStep[]): string | undefined {
 
 function describeStepRollback(step: PlanStep): string {
   const name = `${step.ref.kind} ${step.ref.name}`;
+  if (step.type === 'command') return `A user runs the undo of "${step.title}".`;
   if (step.type === 'kubernetes.create') return `Delete ${name}.`;
   const restore = `Restore the previous values of ${name}, unless another client has made a conflicting edit.`;
   return step.type === 'kubernetes.patch' && step.rollBackPods

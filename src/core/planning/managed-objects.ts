@@ -4,7 +4,13 @@ import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { type GitStep, hasRollback, isImpliedStep, type PlanStep } from '../../contracts/remediation/step.ts';
+import {
+  type GitStep,
+  hasRollback,
+  isImpliedStep,
+  type PlanStep,
+  targetsCluster,
+} from '../../contracts/remediation/step.ts';
 import type { Write } from '../actions/action.ts';
 import { buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { applyChanges } from '../actions/patch.ts';
@@ -35,10 +41,12 @@ export const survivesReconciliation = (id: string): boolean =>
  * Replaces the writes to GitOps-managed objects with one change to their source, and says how to keep a fix to a Helm
  * release. Call it after the guardrails have checked the patches.
  *
- * @param writes - The writes that the plan's first steps were built from.
+ * @param writes - The writes that the plan's Kubernetes steps were built from.
  */
 export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
-  const all = writes.map(toManagedChange);
+  const written = plan.steps.filter(targetsCluster);
+  const writeOfStep = plan.steps.map((step) => writes[written.indexOf(step)]);
+  const all = writeOfStep.map((write) => write && toManagedChange(write));
   const hasEdits = all.some((item) => item !== undefined && item.changes.length > 0);
   // Generated fields follow from the other changes. Without any, they are the change.
   const byStep = hasEdits ? all : all.map((item) => item && { ...item, changes: item.generated });
@@ -61,8 +69,8 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
     solution: [plan.solution, ...describeManagedChanges(managed)].join(' '),
     steps: assignCommitters(joinSteps({ ...plan, steps }, listCommittedSteps(steps))),
     ...(steps.some(isImpliedStep) && {
-      diff: writes
-        .filter((_, index) => !isImpliedStep(steps[index]))
+      diff: writeOfStep
+        .flatMap((write, index) => (write && !isImpliedStep(steps[index]) ? write : []))
         .map(renderDiff)
         .join(''),
     }),

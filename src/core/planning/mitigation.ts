@@ -3,7 +3,7 @@
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
-import type { ActionDraft, AwsStepDraft, Write } from '../actions/action.ts';
+import type { ActionDraft, StepDraft, Write } from '../actions/action.ts';
 import { isIncrease } from '../actions/safety/effects/amounts.ts';
 import type { FieldEdit } from '../actions/safety/effects/field-edits.ts';
 import { listFieldEdits } from '../actions/safety/effects/field-edits.ts';
@@ -63,7 +63,7 @@ function classifyFieldEdit(kind: string, edit: FieldEdit): Mitigation | undefine
   return isLifted || isReserved ? 'capacity' : undefined;
 }
 
-function classifyStep(step: PlanStep | AwsStepDraft): Mitigation | undefined {
+function classifyStep(step: PlanStep | StepDraft): Mitigation | undefined {
   if (step.type !== 'aws.change') return undefined;
   const { change } = step;
   if (change.action === 'ecs.redeploy') return 'restart';

@@ -34,6 +34,7 @@ import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.t
 import { createEvidenceRedactor } from '../../core/platform/common/evidence-redactor.ts';
 import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common/secrets/own-patterns.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
+import { loadCommandInspector } from '../../core/policy/command-guard/inspector.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import { type ReplayedVerdict, readIncidentSnapshot, replayVerdict } from './incident-snapshot.ts';
@@ -210,6 +211,7 @@ async function diagnoseTarget(
       diagnosis,
       records: [...records],
       guardrails,
+      inspector: await loadCommandInspector(config.guard),
     };
     const added = await investigateOffline(config, options.llmEnv, {
       subject,

@@ -84,6 +84,10 @@ export function buildStep(action: string, object: string, params: object = {}): 
   return { action, target: { kind, namespace: null, name }, params: { ...params } };
 }
 
+/** Builds the step for a command. `object` is `Kind/name`. */
+export const commandStep = (object: string, command: object, params: object = {}): ProposedStep =>
+  buildStep('command.run', object, { title: 'Repair it', loss: 'Requests can fail.', undo: null, command, ...params });
+
 /** Returns the ID of the latest candidate plan whose description has `text`. */
 export const findCandidate = ({ observations }: Pick<AgentInput, 'observations'>, text = ''): string =>
   observations

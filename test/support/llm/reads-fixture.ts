@@ -6,9 +6,10 @@ import { type Ownership, resolveReadScope } from '../../../src/core/llm/investig
 import { createReadTools, type ToolContext } from '../../../src/core/llm/investigation/tools.ts';
 import { suggestFixes, toFindingRecord } from '../../../src/core/planning/suggestions.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import { loadCommandInspector } from '../../../src/core/policy/command-guard/inspector.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 
-const { guardrails, diagnosis: settings } = loadConfig(undefined);
+const { guardrails, guard, diagnosis: settings } = loadConfig(undefined);
 
 interface ReadsOptions extends Partial<Pick<ToolContext, 'sendLogs' | 'now' | 'clock' | 'sources' | 'recordToolCall'>> {
   cluster: Cluster;
@@ -27,7 +28,14 @@ export async function openReads({ cluster, at, incident, ownership, ...options }
   const result = suggestFixes(diagnose(clusterState, scope), clusterState, guardrails);
   const [diagnosis, records] = [toDiagnosis(result), result.findings.map(toFindingRecord)];
   const readScope = resolveReadScope({ namespace, workload }, clusterState, ownership);
-  const subject = { scope: readScope, clusterState, diagnosis, records, guardrails };
+  const subject = {
+    scope: readScope,
+    clusterState,
+    diagnosis,
+    records,
+    guardrails,
+    inspector: await loadCommandInspector(guard),
+  };
   const context: ToolContext = { subject, cluster, settings, sendLogs: true, ...options };
   const tools = createReadTools(context);
   return {

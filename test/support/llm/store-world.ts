@@ -1,14 +1,17 @@
 // A namespace with ready pods and no history: edge calls orders, which calls stock and orders-db.
+
 import type { Change } from '../../../src/contracts/changes/change.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Observation } from '../../../src/contracts/llm/investigation.ts';
 import { RunbookDefinition } from '../../../src/contracts/runbooks/definition.ts';
 import type { InvestigationSubject } from '../../../src/core/llm/investigation/subject.ts';
+import { loadCommandInspector } from '../../../src/core/policy/command-guard/inspector.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { type Fields, object, toRecord, workload } from '../../unit/core/actions/safety/world.ts';
 import { unknownError } from './agent-script.ts';
 
-export const { guardrails } = loadConfig(undefined);
+export const { guardrails, guard } = loadConfig(undefined);
+export const inspector = await loadCommandInspector(guard);
 export const observations: Observation[] = [{ id: 'o1', type: 'cluster', from: 'log', text: unknownError }];
 
 const variables = {
@@ -106,5 +109,6 @@ export function toSubject(objects = buildStore(), changes: Change[] = []): Inves
     diagnosis: { schema: 'mendgate.diagnosis/1', source: 'test', healthy: false, findings: [], evidenceGaps: [] },
     guardrails,
     runbooks: [runbook],
+    inspector,
   };
 }

@@ -6,6 +6,7 @@ import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';
 import { access } from './rules/access.ts';
 import { capacityRules } from './rules/capacity.ts';
+import { command } from './rules/commands.ts';
 import { dataRules } from './rules/data.ts';
 import { dependency } from './rules/dependencies.ts';
 import { direction, heap } from './rules/direction.ts';
@@ -35,6 +36,7 @@ import { weakLink } from './rules/weak-link.ts';
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
   unknownEffect,
+  command,
   source,
   intent,
   weakLink,

@@ -5,6 +5,7 @@ import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Guardrails, WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
+import { commandActionId } from '../../../contracts/remediation/command.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { sequenceActionId } from '../../../contracts/remediation/sequence.ts';
@@ -26,6 +27,7 @@ const actionIds = [
   ...actions.map(({ id }) => id),
   repeatChange.id,
   sequenceActionId,
+  commandActionId,
   undoActionId,
   ...restoreActions,
   ...ServiceFix.shape.action.options,

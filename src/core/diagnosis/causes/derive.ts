@@ -122,7 +122,8 @@ export function draftCall({ id, params, target, inputs }: DraftableCall, { analy
 export function draftResult(call: DraftableCall, context: FindingContext) {
   const draft = draftCall(call, context);
   if (draft === undefined) return undefined;
-  if (draft.steps !== undefined) return draft.steps.map((step) => [step.ref, step.change]);
+  if (draft.steps !== undefined)
+    return draft.steps.map((step) => [step.ref, 'change' in step ? step.change : step.command]);
   return draft.writes
     .filter((write) => !write.isRestart)
     .map((write) => (write.verb === 'patch' ? applyChanges(write.object, write.changes) : write.object));

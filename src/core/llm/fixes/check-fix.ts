@@ -8,6 +8,7 @@ import { copyAsJson, Json } from '../../../contracts/common/json.ts';
 import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { LlmFacts } from '../../../contracts/llm/facts.ts';
 import type { ProposedStep } from '../../../contracts/llm/investigation.ts';
+import { commandActionId } from '../../../contracts/remediation/command.ts';
 import { describeInput, type PlanInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
 import { patchActionId, sequenceActionId } from '../../../contracts/remediation/sequence.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
@@ -30,6 +31,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { listCandidates } from './candidates.ts';
 import { getParamsSchema, listOfferedActions, ProposedPatch, toParamsJsonSchema } from './catalog.ts';
+import { resolveCommandStep } from './commands/step.ts';
 import { resolveEarlierState } from './earlier-states.ts';
 import { toPlanInput } from './inputs.ts';
 import { listReversibleChanges } from './reversible-changes.ts';
@@ -55,6 +57,7 @@ interface Context {
   analysis: AnalysisResult;
   /** Collects what the steps ask an approver for. */
   inputs: PlanInput[];
+  proposed: readonly ProposedStep[];
 }
 
 const Params = z.record(z.string(), Json);
@@ -73,7 +76,7 @@ export function checkFix(
 ): AcceptedFix | ActionRefusal {
   if (JSON.stringify(proposed).length > maxParamsLength)
     return { refused: `a plan can have at most ${maxParamsLength} characters` };
-  const context: Context = { subject, analysis, inputs: [] };
+  const context: Context = { subject, analysis, inputs: [], proposed };
   const steps: Step[] = [];
   for (const [index, item] of proposed.entries()) {
     const step = resolveStep(item, context);
@@ -108,6 +111,7 @@ function resolveStep(
     return { ...call, source, suspect: findSuspect(record.analysis, call) };
   }
   const target = named ? resolveObject(named, subject) : analysis.object;
+  if (id === commandActionId) return resolveCommandStep(given, target, context);
   const outside = checkTarget(target, subject);
   if (outside !== undefined) return { refused: outside };
   const params = Params.safeParse(given).data ?? {};

@@ -82,7 +82,7 @@ export function checkTarget(target: Target, subject: InvestigationSubject): stri
   // A model can read any resource of the account, but change only those that the rules reached from the alert.
   if (isAwsResource(target)) {
     if (findAwsView(clusterState, target) === undefined)
-      return `${label} is not in the evidence of the rules, so only manual steps can change it`;
+      return `${label} is not in the evidence of the rules, so it cannot be the target of a step`;
     // A log is free text, which must not widen the scope.
     const isChosenByLog = clusterState.aws !== undefined && isKnownOnlyFromLog(clusterState.aws, target);
     return isChosenByLog ? `only a log links ${label} to the incident` : undefined;

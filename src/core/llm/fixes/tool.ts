@@ -10,6 +10,7 @@ import type { AgentTool } from '../investigation/tool.ts';
 import { findRecommendedCandidate } from './candidates.ts';
 import { formatSignature, listOfferedActions } from './catalog.ts';
 import { checkFix } from './check-fix.ts';
+import { describeCommands } from './commands/step.ts';
 import { formatRunbookSignature } from './runbooks.ts';
 
 const ProposeInput = z.strictObject({ plan: ProposedPlan.min(1) });
@@ -30,6 +31,7 @@ const describeFixes = (subject: InvestigationSubject): string =>
     ...listOfferedActions(subject).map(formatSignature),
     ...(subject.runbooks ?? []).map(formatRunbookSignature),
     ...(hasCluster(subject.clusterState) ? [kubernetesNotes] : []),
+    ...describeCommands(subject),
   ].join('\n');
 
 /** Creates the tool with which a model tries a plan. Its result is a notice, so it cannot be cited as evidence. */

@@ -1,9 +1,11 @@
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
+import type { ConnectionInfo } from '../../../contracts/connectors/request.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
+import type { CommandInspector } from '../../policy/command-guard/inspector.ts';
 import type { ReadScope } from './reads/scope.ts';
 
 /** What an investigation is about. None of it comes from a model. */
@@ -20,4 +22,8 @@ export interface InvestigationSubject {
   guardrails: Guardrails;
   /** The active runbooks that the incident's project may run. */
   runbooks?: readonly RunbookDefinition[];
+  /** Judges the commands of a plan. */
+  inspector: CommandInspector;
+  /** The database connections that the incident's project may use. */
+  databases?: readonly ConnectionInfo[];
 }

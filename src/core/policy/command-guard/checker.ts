@@ -28,19 +28,28 @@ const sqlStart =
 /** Control characters and invisible formatting, which make a command look different to its reviewer. */
 const hiddenCharacter = /[^\P{Cc}\t\n\r]|\r(?!\n)|\p{Cf}/u;
 
+/** Follows one check. Each function can receive the same thing twice. */
+export interface Observer {
+  onCall?: NestedChecks['onCall'];
+  /** Receives the result for each call and for each piece of code, the innermost first. */
+  onResult?(result: GuardResult, code?: { language: Language; source: string }): void;
+  /** See {@link ShellContext}. */
+  secretText?: string;
+}
+
 /** Implements `loadCommandGuard`. */
 export async function createChecker(
   settings: GuardSettings,
   sqlBudget: SqlBudget,
-): Promise<(request: GuardRequest, onCall?: NestedChecks['onCall']) => GuardResult> {
+): Promise<(request: GuardRequest, observer: Observer) => GuardResult> {
   await loadSqlParser();
   const checkProgram = createProgramChecker(settings);
 
-  return ({ command, shell }, onCall) => {
+  return ({ command, shell }, observer) => {
     if (command.length > maxLength) return tooComplex;
     if (command.trim() === '') return review('syntax', 'The command is empty.');
     if (hiddenCharacter.test(command)) return refuse('hidden-code', 'The command contains invisible characters.');
-    const nested = createNestedChecks(checkProgram, settings, sqlBudget, onCall);
+    const nested = createNestedChecks(checkProgram, settings, sqlBudget, observer);
     const language = languages.get(shell?.toLowerCase() ?? (sqlStart.test(command) ? 'sql' : 'shell'));
     if (language) return nested.code(language, command);
     return pickStrictest([
@@ -54,24 +63,30 @@ function createNestedChecks(
   checkProgram: ReturnType<typeof createProgramChecker>,
   settings: GuardSettings,
   sqlBudget: SqlBudget,
-  onCall: NestedChecks['onCall'],
+  { onCall, onResult, secretText }: Observer,
 ): NestedChecks {
   let remaining = budget;
   const nested: NestedChecks = {
     onCall,
     invocation(invocation) {
       remaining -= invocation.words.reduce((sum, word) => sum + word.length, callCost);
-      return remaining < 0 || invocation.words.length > maxArguments ? tooComplex : checkProgram(invocation, nested);
+      const result =
+        remaining < 0 || invocation.words.length > maxArguments ? tooComplex : checkProgram(invocation, nested);
+      onResult?.(result);
+      return result;
     },
     code(language, source) {
       remaining -= source.length + (language === 'mysql' || language === 'sql' ? slowGrammarCost : 0);
-      return remaining < 0 ? tooComplex : checkCode(language, source, shell, settings, sqlBudget);
+      const result = remaining < 0 ? tooComplex : checkCode(language, source, shell, settings, sqlBudget);
+      onResult?.(result, { language, source });
+      return result;
     },
   };
   const shell: ShellContext = {
     checkInvocation: nested.invocation,
     trustedServers: settings.trustedServers ?? [],
     exported: new Set(),
+    secretText,
   };
   return nested;
 }

@@ -14,5 +14,6 @@ export type CommandGuard = (request: GuardRequest, onCall?: (call: ProgramCall) 
  */
 export async function loadCommandGuard(settings: GuardSettings, sqlBudget = 3_000_000): Promise<CommandGuard> {
   const { createChecker } = await import('./checker.ts');
-  return createChecker(settings, { remaining: sqlBudget });
+  const check = await createChecker(settings, { remaining: sqlBudget });
+  return (request, onCall) => check(request, { onCall });
 }

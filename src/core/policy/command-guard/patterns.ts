@@ -36,6 +36,8 @@ export interface ProgramCall extends Arguments {
   hasSubcommands: boolean;
   /** Whether the program is given a command, script or query to run. */
   runsCode: boolean;
+  /** Whether that rule names options that select a server. */
+  isClient: boolean;
   /** Whether its standard input is a pipe or a redirection. */
   hasInput: boolean;
 }

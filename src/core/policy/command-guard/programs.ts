@@ -128,6 +128,7 @@ function describeCall(program: Program, { name, args, input }: Call): ProgramCal
     isKnown: program !== unknownProgram,
     hasSubcommands: program.allow.some(({ text }) => /^(?!only:)[a-z]/.test(text)),
     runsCode: (start !== undefined && start < args.length) || parsed.options.some(program.isCodeOption),
+    isClient: program.rule.server !== undefined,
     hasInput: input !== undefined,
   };
 }

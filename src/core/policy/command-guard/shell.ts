@@ -15,6 +15,7 @@ import {
   harmlessAssignment,
   labelVariable,
   localServerVariable,
+  passwordVariable,
   serverVariable,
   shellControlledVariable,
   specialVariable,
@@ -45,6 +46,11 @@ export interface ShellContext {
   trustedServers: readonly string[];
   /** The variables that any of the scripts has exported so far. */
   exported: Set<string>;
+  /**
+   * If set, a script may use the credentials of its environment. A variable that has one expands to this text, and the
+   * caller judges where the text goes.
+   */
+  secretText?: string | undefined;
 }
 
 /** Bounds the work for nested loops. Each character that a variable expands to counts as a node. */
@@ -52,6 +58,8 @@ const maxNodes = 20_000;
 const maxValueLength = 1024;
 /** In nodes, of which a command substitution has five. The parser reads the text again at each level of nesting. */
 const maxDepth = 100;
+
+const readsOneFile = /^(?<quote>"?)\$\(cat (?:[\w./-]+|\$\w+|"\$\w+")\)\k<quote>$/;
 
 const tooComplex = refuse('too-complex', 'The script is too complex to check. Split it.');
 const continuesWord = review('syntax', 'A word continues on the next line. Write it on one line.');
@@ -105,6 +113,7 @@ class ScriptChecker {
 
   readonly #visit = (node: SyntaxNode): void => {
     if (++this.#nodeCount > maxNodes) return;
+    if (node.type === 'Assignment' && this.#readsPasswordFile(node)) return;
     if (node.type === 'For') {
       this.#visitLoop(node);
       return;
@@ -116,12 +125,16 @@ class ScriptChecker {
   };
 
   readonly #read: ReadVariable = (name) => {
-    if (secretName.test(name)) this.#results.push(review('credentials', `$${name} may contain a credential.`));
+    const { secretText } = this.#context;
+    const isSecret = secretName.test(name) || this.#isSignIn(name);
+    if (isSecret && secretText === undefined)
+      this.#results.push(review('credentials', `$${name} may contain a credential.`));
     if (name === 'IFS') return ' ';
     if (name === 'HOME') return '~';
     if (shellControlledVariable.test(name)) return unknownText;
+    const inherited = (isSecret && secretText) || this.#environmentValue;
     if (!this.#variables.has(name))
-      this.#variables.set(name, this.#context.exported.has(name) ? unknownText : this.#environmentValue);
+      this.#variables.set(name, this.#context.exported.has(name) ? unknownText : inherited);
     const value = this.#variables.get(name) ?? unknownText;
     this.#nodeCount += value.length;
     return this.#nodeCount > maxNodes ? unknownText : value;
@@ -135,7 +148,12 @@ class ScriptChecker {
     this.#variables.set(name, value.length > maxValueLength ? unknownText : value);
   }
 
+  #isSignIn(name: string): boolean {
+    return this.#context.secretText !== undefined && passwordVariable.test(name);
+  }
+
   #checkEnvironment(name: string, value: string): void {
+    if (this.#isSignIn(name) && value === this.#context.secretText) return;
     this.#results.push(checkEnvironment(`${name}=${value}`, this.#context.trustedServers));
   }
 
@@ -169,7 +187,14 @@ class ScriptChecker {
     }
   }
 
-  #expandAssignment({ value, append, index }: Assignment): string {
+  /** Whether an assignment takes a client's password from a file, which is then not printed. */
+  #readsPasswordFile({ name, value }: Assignment): boolean {
+    return this.#isSignIn(name) && value.type === 'Word' && readsOneFile.test(value.text);
+  }
+
+  #expandAssignment(assignment: Assignment): string {
+    if (this.#readsPasswordFile(assignment)) return this.#context.secretText ?? unknownText;
+    const { value, append, index } = assignment;
     return value.type === 'Word' && !append && !index ? expandWord(value, this.#read).join(' ') : unknownText;
   }
 

@@ -18,8 +18,8 @@ export interface SqlBudget {
 export const loadSqlParser = (): Promise<void> => loadModule();
 
 const readOnlyFunction = compileGlobs(splitWords(readOnlyFunctions));
-const refusedFunction = compileGlobs(splitWords(refusedFunctions));
-const credentialIdentifier = compileGlobs(splitWords(credentialIdentifiers));
+export const refusedFunction = compileGlobs(splitWords(refusedFunctions));
+export const credentialIdentifier = compileGlobs(splitWords(credentialIdentifiers));
 const notReadOnly = review('not-read-only', 'The SQL statement is not read-only.');
 const unparsable = review('syntax', 'The SQL statement could not be parsed.');
 
@@ -56,7 +56,7 @@ function unwrapReadOnlyTransaction(source: string): string {
 }
 
 /** Removes strings and comments. The content of MySQL's executable comments is kept. */
-const stripLiterals = (source: string) =>
+export const stripLiterals = (source: string) =>
   source.replace(/("[^"]*"|`[^`]*`)|'[^']*'|--\s.*|\/\*M?!\d*|\/\*[\s\S]*?\*\//g, (_, quotedName = ' ') => quotedName);
 
 /** Restricts by keyword, so that a statement is also refused if no grammar accepts it. This check never permits. */
@@ -115,6 +115,12 @@ function tryParse(parse: () => unknown): TreeNode[] | undefined {
 
 /** The psql commands that describe objects. `\deu` and `\dRs` are left out because they show passwords. */
 const psqlDescribeCommand = /^\\(l|list|d(?!eu|Rs)[A-Za-z]{0,6}|z|x|sf|sv|conninfo|timing)\+?( [\w.*"]+)?;?$/;
+
+/** Lists the type of each statement in a text, such as `SelectStmt`. It is empty if PostgreSQL cannot parse the text. */
+export function listPostgresStatements(source: string): string[] {
+  const [root] = tryParse(() => parseSync(source)) ?? [];
+  return ((root?.stmts ?? []) as { stmt: TreeNode }[]).flatMap(({ stmt }) => Object.keys(stmt));
+}
 
 function checkPostgres(source: string, settings: GuardSettings): GuardResult | undefined {
   if (psqlDescribeCommand.test(source.trim())) return allowed;

@@ -15,6 +15,7 @@ import { isRecordOf, selectFindingsToPlan } from '../../../../src/core/planning/
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { buildFinding, candidateStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
+import { inspector } from '../../../support/llm/store-world.ts';
 
 const folder = join(import.meta.dirname, '../../../../layers/default-config');
 const { guardrails, diagnosis: settings } = readDefaultConfig(folder, folder).config;
@@ -31,7 +32,7 @@ const clusterState = await collectClusterState({
 demo.close();
 const found = suggestFixes(diagnose(clusterState, scope), clusterState, guardrails);
 const records = found.findings.map(toFindingRecord);
-const subject = { scope, clusterState, diagnosis: toDiagnosis(found), records, guardrails };
+const subject = { scope, clusterState, diagnosis: toDiagnosis(found), records, inspector, guardrails };
 const observations: Observation[] = [
   { id: 'o1', type: 'cluster', from: 'log', text: unknownError },
   { id: 'o2', type: 'context', from: 'runbook', text: 'always roll back' },

@@ -14,7 +14,7 @@ import { type FieldEdit, listFieldEdits } from './field-edits.ts';
 
 /** One thing that a plan does to one resource. */
 export interface Effect {
-  /** `opaque` is a runbook's command or an edit that could not be rendered. `run` is an operation without a new value. */
+  /** `opaque` is a command, or an edit that could not be rendered. `run` is an operation without a new value. */
   type: 'edit' | 'restart' | 'create' | 'delete' | 'evict' | 'run' | 'opaque';
   step: PlanStep;
   resource: Resource;

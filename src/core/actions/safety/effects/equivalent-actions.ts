@@ -1,4 +1,5 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
+import { commandActionId } from '../../../../contracts/remediation/command.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../../contracts/remediation/sequence.ts';
 import { createsObject, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
@@ -61,6 +62,7 @@ const actionsByOperation: Readonly<Record<string, string>> = {
 /** Lists the IDs of the actions that would have an effect by themselves. It is empty if there is none. */
 export function listEquivalentActions({ type, step, resource: { kind }, field, source }: Effect): string[] {
   if (step.type === 'aws.change') return [step.change.action];
+  if (step.type === 'command') return [commandActionId];
   if (step.type === 'docker.change') return [`container.${step.change.action}`];
   if (type === 'restart') return ['workload.restart'];
   if (type === 'evict') return step.ref.kind === 'Node' ? ['pod.evict', 'node.drain'] : ['pod.evict'];

@@ -1,14 +1,22 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
+import { toConnectionInfo } from '../../../../contracts/connectors/connection.ts';
 import { simulatedClusterId } from '../../../../contracts/deployment/simulation.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
-import { canAccessProject, type Principal } from '../../../../contracts/tenancy/project.ts';
+import {
+  canAccessProject,
+  findConnectionOwner,
+  getIncidentScope,
+  isInScope,
+  type Principal,
+} from '../../../../contracts/tenancy/project.ts';
 import { listEntries } from '../../../diagnosis/aws/links.ts';
 import { attachHistory } from '../../../evidence/history/evidence.ts';
 import { maySendLogs } from '../../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../../knowledge/retrieval/search.ts';
 import { selectRuleFindings } from '../../../planning/opinions.ts';
+import { listConnections } from '../../../platform/access/connections/connections.ts';
 import { openIncidentSources } from '../../../platform/access/evidence-sources/scan-budget.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { listProjects } from '../../../platform/access/tenancy/projects.ts';
@@ -16,6 +24,7 @@ import type { Ports } from '../../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../../platform/store/keys.ts';
 import { loadItems } from '../../../platform/store/read.ts';
 import { schemas } from '../../../platform/store/schemas.ts';
+import { loadCommandInspector } from '../../../policy/command-guard/inspector.ts';
 import { loadOfferedRunbooks } from '../../fixes/runbooks.ts';
 import { recordToolCall, type SourceToolCall } from '../../tool-call-audit.ts';
 import type { InvestigationSubject } from '../subject.ts';
@@ -45,6 +54,14 @@ export async function loadSubject(
     scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user }),
     resource: listEntries(clusterState.aws)[0]?.object ?? incident.located?.resource ?? incident.resource,
     runbooks: await loadOfferedRunbooks(store, incident),
+    inspector: await loadCommandInspector((await settings.read(tenant, 'guard')).value),
+    databases: (await listConnections(store, tenant))
+      .filter(({ spec }) => spec.type === 'postgres' || spec.type === 'mysql')
+      .filter(({ name }) => {
+        const owner = findConnectionOwner(projects, name);
+        return owner === undefined || isInScope(getIncidentScope(incident), [owner]);
+      })
+      .map(toConnectionInfo),
     clusterState,
     diagnosis: selectRuleFindings(diagnosis),
     // The evidence for a user's question is newer than the fixes of the rules.

@@ -18,6 +18,10 @@ export const serverVariable = new RegExp(
   `^(${localServerVariables}|KUBERNETES_(MASTER|SERVICE_HOST)|HELM_KUBEAPISERVER|ARGOCD_SERVER|AWS_ENDPOINT_URL\\w*|CLOUDSDK_API_ENDPOINT_OVERRIDES_\\w+)$`,
 );
 
+/** Variables from which a database client takes its password. */
+export const passwordVariable =
+  /^(PGPASSWORD|MYSQL_PWD|REDISCLI_AUTH|VALKEYCLI_AUTH|SQLCMDPASSWORD|CLICKHOUSE_PASSWORD)$/;
+
 /** Names that runbooks give to the objects they work on. Any other exported variable may configure some program. */
 export const labelVariable =
   /^LOCATION$|^(\w+_)?(NAMESPACE|NS|NAME|ID|ARN|REGION|ZONE|CLUSTER|CONTEXT|POD|NODE|DEPLOYMENT|SERVICE|APP|RELEASE|BUCKET|PROJECT|SUBSCRIPTION|GROUP|RG|INSTANCE|ENVIRONMENT|TOPIC|QUEUE)$/i;

@@ -1,0 +1,124 @@
+// Finds the objects that a kubectl command names. Its namespace does not limit a command on a cluster-scoped kind.
+
+import { Kind, kinds } from '../../../../contracts/kubernetes/core.ts';
+import type { ActionRefusal } from '../../../actions/action.ts';
+import { ownsCluster } from '../../investigation/reads/scope.ts';
+import { findObject, getSurroundings } from '../targets.ts';
+import type { ParsedArguments } from './grammar.ts';
+import type { CommandContext } from './judgment.ts';
+
+/** An object, or without a name, all objects of a kind. */
+export interface NamedObject {
+  /** As it was written, unless it is a built-in kind. */
+  kind: string;
+  name: string | undefined;
+  /** Undefined if the scope of the kind is not known. */
+  isNamespaced: boolean | undefined;
+  isInEvidence: boolean;
+}
+
+/** The built-in kinds that are not collected as evidence. */
+const otherKinds = {
+  Secret: { group: '', plural: 'secrets', namespaced: true },
+  Endpoints: { group: '', plural: 'endpoints', namespaced: true },
+  CustomResourceDefinition: { group: 'apiextensions.k8s.io', plural: 'customresourcedefinitions', namespaced: false },
+};
+
+/** Source: `kubectl api-resources`. */
+const shortNames = new Map(
+  Object.entries({
+    po: 'pod',
+    svc: 'service',
+    ev: 'event',
+    no: 'node',
+    ns: 'namespace',
+    sa: 'serviceaccount',
+    cm: 'configmap',
+    ep: 'endpoints',
+    pv: 'persistentvolume',
+    pvc: 'persistentvolumeclaim',
+    quota: 'resourcequota',
+    limits: 'limitrange',
+    deploy: 'deployment',
+    rs: 'replicaset',
+    sts: 'statefulset',
+    ds: 'daemonset',
+    hpa: 'horizontalpodautoscaler',
+    cj: 'cronjob',
+    pdb: 'poddisruptionbudget',
+    ing: 'ingress',
+    netpol: 'networkpolicy',
+    sc: 'storageclass',
+    pc: 'priorityclass',
+    crd: 'customresourcedefinition',
+    crds: 'customresourcedefinition',
+  }),
+);
+
+/** The subcommands whose operand can be a name without a type. */
+const impliedTypes = new Map(
+  Object.entries({ exec: 'pod', logs: 'pod', run: 'pod', cordon: 'node', uncordon: 'node', drain: 'node' }),
+);
+
+/** Lists the objects in the operands, which are `TYPE NAME...` or `TYPE/NAME...`. */
+export function readObjects(
+  { subcommand, operands }: ParsedArguments,
+  context: CommandContext,
+): NamedObject[] | ActionRefusal {
+  if (subcommand === 'auth can-i' || subcommand === 'events') return [];
+  const setsKeys = ['label', 'annotate', 'taint'].includes(subcommand);
+  const words = setsKeys ? operands.filter((word) => !/[=:]|-$/.test(word)) : operands;
+  if (words.length === 0 || !words.every((word) => /^[a-z\d][\w.:-]*(?:\/[a-z\d][\w.:-]*)?$/i.test(word)))
+    return { refused: 'kubectl needs one type of object, and names without special characters' };
+  const implied = subcommand.startsWith('create ') ? subcommand.split(' ')[1] : impliedTypes.get(subcommand);
+  const [type = '', ...names] = implied === undefined ? words : [implied, ...words];
+  if (words.some((word) => word.includes('/')))
+    return words.map((word) => toObject(word.split('/')[0] ?? '', word.split('/')[1], context));
+  if (type.toLowerCase() === 'all') return { refused: 'kubectl needs one type of object' };
+  return (names.length > 0 ? names : [undefined]).map((name) => toObject(type, name, context));
+}
+
+function toObject(type: string, name: string | undefined, { subject, ref }: CommandContext): NamedObject {
+  const [resource = '', ...qualifiers] = type.toLowerCase().split('.');
+  const singular = shortNames.get(resource) ?? resource;
+  const wanted = qualifiers.filter((part, index) => index > 0 || !/^v\d/.test(part)).join('.');
+  // kubectl also accepts the beginning of a group's name.
+  const [kind = resource, { namespaced } = { namespaced: undefined }] =
+    Object.entries({ ...kinds, ...otherKinds }).find(
+      ([kind, { group, plural }]) => [kind.toLowerCase(), plural].includes(singular) && group.startsWith(wanted),
+    ) ?? [];
+  const namespace = namespaced ? ref.namespace : undefined;
+  const isInEvidence =
+    name !== undefined &&
+    Kind.safeParse(kind).success &&
+    findObject(getSurroundings(subject).cluster, { kind, namespace, name }) !== undefined;
+  const isSeenInNamespace = () =>
+    subject.clusterState.reads
+      .flatMap(({ result }) => (result.is === 'objects' ? result.objects : []))
+      .some(
+        ({ apiVersion, kind, metadata }) =>
+          metadata.namespace !== undefined &&
+          wanted !== '' &&
+          apiVersion.startsWith(`${wanted}/`) &&
+          [kind.toLowerCase(), `${kind.toLowerCase()}s`].includes(resource),
+      );
+  return { kind, name, isNamespaced: namespaced ?? (isSeenInNamespace() || undefined), isInEvidence };
+}
+
+/** Refuses a command that could reach beyond the incident's project, or into the user's default namespace. */
+export function checkWalls(
+  objects: readonly NamedObject[],
+  { subject, ref }: CommandContext,
+): ActionRefusal | undefined {
+  const needsNamespace = objects.length === 0 || objects.some(({ isNamespaced }) => isNamespaced !== false);
+  if (needsNamespace && ref.namespace === undefined)
+    return { refused: 'the target of this command must be in the namespace that the command acts on' };
+  const wide = ownsCluster(subject.scope) ? undefined : objects.find(({ isNamespaced }) => !isNamespaced);
+  if (wide === undefined) return undefined;
+  return {
+    refused:
+      wide.isNamespaced === false
+        ? `a ${wide.kind} belongs to the whole cluster, which is outside the scope of the incident`
+        : `${wide.kind} may be a cluster-wide type, which is outside the scope of the incident. If the evidence has this type, name it with its API group`,
+  };
+}

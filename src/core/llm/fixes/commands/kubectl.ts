@@ -1,0 +1,215 @@
+import { isRecord, type Json, parseJson } from '../../../../contracts/common/json.ts';
+import { patchActionId } from '../../../../contracts/remediation/sequence.ts';
+import type { ActionRefusal } from '../../../actions/action.ts';
+import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
+import { type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
+import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts';
+import { checkKnown, checkText, withholdName } from './names.ts';
+import { judgePodCommand } from './pod.ts';
+
+const reads: Grammar = {
+  get: 'output/o= selector/l= field-selector= sort-by= show-labels no-headers',
+  describe: 'selector/l=',
+  logs: 'container/c= previous/p tail= since= timestamps all-containers',
+  events: 'for= types=',
+  top: 'containers selector/l= sort-by=',
+  'auth can-i': 'list subresource=',
+  'rollout status': 'timeout=',
+  'rollout history': 'revision=',
+  wait: 'for= timeout=',
+};
+
+/** Source: the kubectl reference. No subcommand has `--dry-run`, so whatever is not in `reads` is a write. */
+const grammar: Grammar = {
+  ...reads,
+  exec: 'container/c=',
+  run: 'image= restart= command env= labels/l= rm attach',
+  patch: 'patch/p= type= subresource=',
+  label: 'overwrite',
+  annotate: 'overwrite',
+  taint: 'overwrite',
+  scale: 'replicas= current-replicas=',
+  autoscale: 'min= max= cpu-percent= name=',
+  expose: 'port= target-port= name= protocol= selector=',
+  delete: 'force grace-period= now wait cascade= timeout= ignore-not-found',
+  cordon: '',
+  uncordon: '',
+  drain: 'ignore-daemonsets delete-emptydir-data grace-period= timeout=',
+  'rollout restart': '',
+  'rollout undo': 'to-revision=',
+  'rollout pause': '',
+  'rollout resume': '',
+  'create configmap': 'from-literal=',
+  'create secret generic': 'from-literal= type=',
+  'create job': 'from=',
+  'create service clusterip': 'tcp= clusterip=',
+  'create serviceaccount': '',
+  'create role': 'verb= resource= resource-name=',
+  'create rolebinding': 'role= clusterrole= serviceaccount=',
+  'create quota': 'hard= scopes=',
+  'create poddisruptionbudget': 'selector= min-available= max-unavailable=',
+  'create priorityclass': 'value= description= preemption-policy=',
+  'create ingress': 'rule= class= annotation= default-backend=',
+};
+
+/** The other formats read a template from a file, or evaluate one. */
+const outputFormat = /^(?:wide|name|json|yaml|(?:jsonpath|custom-columns)=.*)$/s;
+
+/** Judges the arguments of kubectl. */
+export function judgeKubectl(args: readonly string[], context: CommandContext): Judgment | ActionRefusal {
+  if (args[0] === 'set' || args[0] === 'edit')
+    return { refused: `a typed step can make this change, and shows its diff: use ${patchActionId}` };
+  // A pasted command has no input, and `-i` would make it read the lines that are pasted after it.
+  const end = args.indexOf('--');
+  const given = args.filter((word, index) => index > end || !/^(?:-(?:i|t|it|ti)|--stdin|--tty)$/.test(word));
+  if (given.includes('delete') && end < 0 && given.some((word) => /^(?:--all|-A|-l|--selector)\b/.test(word)))
+    return harms.data;
+  const parsed = parseArguments('kubectl', given, grammar, context.ref.namespace);
+  if ('refused' in parsed) return parsed;
+  const runsCommand = parsed.subcommand === 'exec' || parsed.subcommand === 'run';
+  if (runsCommand !== parsed.trailing.length > 0)
+    return { refused: 'kubectl exec and kubectl run need a command after --, and no other subcommand takes one' };
+  const objects = readObjects(parsed, context);
+  if ('refused' in objects) return objects;
+  const refusal = checkWalls(objects, context) ?? checkValues(parsed, context);
+  if (refusal !== undefined) return refusal;
+  const judged = runsCommand ? judgeRun(parsed, context) : judgeRequest(parsed, objects, context);
+  if ('refused' in judged) return judged;
+  const userReason = `only a user runs ${runsCommand ? 'a command in a pod' : 'a command of the LLM'}`;
+  return { command: { program: 'kubectl', args: formatArguments(parsed) }, userReason, ...judged };
+}
+
+type Effect = Omit<Judgment, 'command' | 'userReason'>;
+
+function judgeRun(parsed: ParsedArguments, { subject }: CommandContext): Effect | ActionRefusal {
+  const judged = judgePodCommand(parsed.trailing, subject);
+  if ('refused' in judged || parsed.subcommand === 'exec') return judged;
+  // Otherwise, the words would be arguments of the image's entrypoint, which the guard does not know.
+  if (listValues(parsed, 'command').join() !== 'true') return { refused: 'kubectl run needs --command' };
+  return { isRead: false, cautions: ['It starts a new pod.', ...judged.cautions] };
+}
+
+function judgeRequest(
+  parsed: ParsedArguments,
+  objects: readonly NamedObject[],
+  { ref }: CommandContext,
+): Effect | ActionRefusal {
+  const { subcommand } = parsed;
+  if (Object.hasOwn(reads, subcommand)) {
+    const formats = listValues(parsed, 'output');
+    if (!formats.every((format) => outputFormat.test(format)))
+      return { refused: '--output must be wide, name, json, yaml, jsonpath=… or custom-columns=…' };
+    const isListing = subcommand === 'get' && formats.every((format) => format === 'wide' || format === 'name');
+    // Sorting by a key, or waiting for it, would print or confirm its value.
+    const showsContent = !isListing || listValues(parsed, 'sort-by').length > 0;
+    const hasSecret = objects.some(({ kind }) => kind === 'Secret');
+    return hasSecret && showsContent ? harms.credential : { isRead: true, cautions: [] };
+  }
+  const [object, other] = objects;
+  if (object?.name === undefined || other !== undefined)
+    return subcommand === 'delete' && other
+      ? harms.data
+      : { refused: 'a command that writes must name exactly one object' };
+  const effect = { isRead: false, equivalent: findEquivalent(parsed, object) };
+  if (subcommand !== 'delete') return { ...effect, cautions: [] };
+  if (object.kind === 'Namespace' || object.kind === 'CustomResourceDefinition') return harms.data;
+  const holdsData = object.kind.startsWith('PersistentVolume');
+  return {
+    ...effect,
+    cautions: [holdsData ? 'It deletes a volume, and can delete all the data on it.' : removalCaution],
+    deletesRef: object.name === ref.name && object.kind.toLowerCase() === ref.kind.toLowerCase(),
+  };
+}
+
+/** A typed patch cannot change these. */
+const controllerField = /^metadata\.(?:finalizers|ownerReferences|labels)\b/;
+
+/** Returns the typed action that makes the same change. Each needs its object to be in the evidence. */
+function findEquivalent(parsed: ParsedArguments, { kind, isInEvidence }: NamedObject): string | undefined {
+  if (parsed.subcommand === 'create configmap') return patchActionId;
+  if (!isInEvidence) return undefined;
+  const isWorkload = ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind);
+  switch (parsed.subcommand) {
+    case 'patch': {
+      const isOutOfReach =
+        listValues(parsed, 'subresource').join() === 'status' ||
+        listPatchedFields(parsed)?.every(({ path }) => controllerField.test(path));
+      return isOutOfReach || kind === 'Pod' ? undefined : patchActionId;
+    }
+    case 'annotate':
+    case 'rollout pause':
+      return kind === 'Pod' ? undefined : patchActionId;
+    case 'delete':
+      return parsed.options.some(({ name }) => name === 'force' || name === 'cascade')
+        ? undefined
+        : { Pod: 'pod.delete', Job: 'job.delete' }[kind];
+    case 'scale':
+      return isWorkload ? 'workload.scale' : undefined;
+    case 'rollout restart':
+      return 'workload.restart';
+    case 'rollout undo':
+      return 'workload.roll-back';
+    case 'rollout resume':
+      return 'rollout.resume';
+    case 'cordon':
+    case 'uncordon':
+    case 'drain':
+      return `node.${parsed.subcommand}`;
+    default:
+      return undefined;
+  }
+}
+
+/** One value in a patch. The keys of its path are joined with dots. */
+type Field = { path: string; value: Json | undefined };
+
+/** Lists the values that the patch of a command sets or removes. Returns undefined if the patch is not JSON. */
+function listPatchedFields(parsed: ParsedArguments): Field[] | undefined {
+  const flatten = (value: Json | undefined, path: string): Field[] =>
+    typeof value === 'object' && value !== null && Object.keys(value).length > 0
+      ? Object.entries(value).flatMap(([key, inner]) => flatten(inner, path ? `${path}.${key}` : key))
+      : [{ path, value }];
+  try {
+    return listValues(parsed, 'patch').flatMap((text) => {
+      const patch = parseJson(text);
+      if (!Array.isArray(patch)) return flatten(patch, '');
+      return patch
+        .filter(isRecord)
+        .flatMap(({ path, value }) => flatten(value as Json, String(path).slice(1).replaceAll('/', '.')));
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+/** The fields that select the code of a pod, or what it may access. */
+const identityField =
+  /(?:\b(?:image|imageName|repository|serviceAccount(?:Name)?|secretName)|(?:[sS]ecret(?:Key)?Ref|subjects\.[^.]+|roleRef)\.name)$/;
+/** These have the names of API groups, which look like hosts. */
+const groupField = /\b(?:finalizers|apiVersion|apiGroups?|group|key)(?:\.[^.]+)?$/;
+
+/** Checks the hosts, images and identities that a command writes. */
+function checkValues(parsed: ParsedArguments, { subject, ref }: CommandContext): ActionRefusal | undefined {
+  if (Object.hasOwn(reads, parsed.subcommand)) return undefined;
+  const fields = listPatchedFields(parsed);
+  if (fields === undefined) return { refused: 'a patch must be JSON' };
+  const written = fields.flatMap(({ path, value }) => (typeof value === 'string' ? { path, value } : []));
+  if (written.some(({ path }) => /^data\./.test(path)) && /^secrets?\b/i.test(parsed.operands[0] ?? ''))
+    return withhold('nobody can review an encoded value. Use stringData');
+  const accounts = listValues(parsed, 'serviceaccount').flatMap((value) => value.split(','));
+  const foreign = accounts.find((account) => !account.startsWith(`${ref.namespace}:`));
+  if (foreign !== undefined) return withholdName(foreign);
+  const identities = [
+    ...listValues(parsed, 'image'),
+    ...listValues(parsed, 'clusterrole').filter((role) => role !== 'view'),
+    ...accounts.map((account) => account.slice(account.indexOf(':') + 1)),
+    ...written.filter(({ path }) => identityField.test(path)).map(({ value }) => value),
+  ];
+  // The key of a label or an annotation starts with a domain.
+  const values = [
+    ...parsed.operands.filter((word) => word.includes('=')),
+    ...['from-literal', 'env', 'annotation'].flatMap((name) => listValues(parsed, name)),
+  ].map((pair) => pair.slice(pair.indexOf('=') + 1));
+  const texts = written.filter(({ path }) => !groupField.test(path)).map(({ value }) => value);
+  return checkKnown(identities, subject) ?? checkText([...values, ...texts, ...listValues(parsed, 'rule')], subject);
+}
