@@ -203,7 +203,6 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
   return {
     type: 'git.change',
     title: describeSync(step, manager),
-    ...(step.byUser && { byUser: step.byUser }),
     ref: step.ref,
     effect: step.effect,
     source: step.source,

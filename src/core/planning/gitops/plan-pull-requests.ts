@@ -68,7 +68,7 @@ export async function attachPullRequests(
   let editQuestion: EditQuestion | undefined;
   const committed = listCommittedSteps(plan.steps);
   // A pull request is a write by Mendgate too, so a user commits the whole of a change that has a step of theirs.
-  if (committed.some(({ step }) => isUserStep(step))) return proposal;
+  if (committed.some(({ step }) => isUserStep(step.equivalent))) return proposal;
   // A pull request for only the objects whose source is known would undo part of a release.
   const sources = await openSources(ports, proposal, committed, caller).catch((error) => {
     plan.solution += describeRefusal(committed, toReason(error));

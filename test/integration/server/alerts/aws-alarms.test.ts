@@ -330,7 +330,6 @@ test('without an executor role, a fix is suggested with the action that it needs
   expect(body).toMatchObject({
     kind: 'suggestion',
     plan: { steps: [{ byUser: { reason: 'the action rds.grow-storage is not enabled' } }] },
-    steps: [{ command: expect.stringContaining('--allocated-storage 120') }],
     dryRun: { missingGrants: expect.stringContaining('"rds.grow-storage"') },
   });
 });

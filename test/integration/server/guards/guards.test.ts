@@ -1,4 +1,5 @@
 // Runs every way to cause a write (write-paths.ts) against every guard (guards.ts). It stays in `npm test`.
+import { isUserStep } from '../../../../src/contracts/remediation/step.ts';
 import { describe, expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { executorPorts } from '../../../../src/contracts/deployment/wiring.ts';
@@ -44,7 +45,7 @@ async function countAuditEntries({ server }: Stage): Promise<number> {
   return incident ? (await server.log(incident.id)).length : 0;
 }
 
-/** Asks for the plan. It has been accepted if an approver is asked about a plan that was not pending before. */
+/** Asks for the plan. It has been accepted if an approver is asked to let Mendgate run a plan that was not pending before. */
 async function tryRequest(path: WritePath, stage: Stage, { change, attempt }: Obstacle): Promise<Outcome> {
   const { server, request = () => expect.unreachable('Give the row a request, or a reason why it has none.') } = stage;
   const earlier = (await server.listRequests()).map(({ planHash }) => planHash);
@@ -57,7 +58,8 @@ async function tryRequest(path: WritePath, stage: Stage, { change, attempt }: Ob
   const opened = (await server.listRequests()).filter(({ planHash }) => !earlier.includes(planHash));
   const plans = await Promise.all(opened.map((request) => loadPlan(stage, request)));
   // If the requested plan is refused, the approver can get a request for a value instead, which has no steps.
-  return plans.some((plan) => plan?.steps.length !== 0) ? 'was accepted' : 'was stopped';
+  // A plan whose steps are all left to a user makes no write either.
+  return plans.some((plan) => !plan?.steps.every(isUserStep)) ? 'was accepted' : 'was stopped';
 }
 
 async function loadPlan({ server }: Stage, { tenant, incident, proposal }: ApprovalRequest) {
