@@ -54,7 +54,7 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('submission') }),
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
-  // "I fixed it another way". The plan has already been carried out, and is only verified.
+  // "I fixed it another way", or an edit that Mendgate noticed. The plan has already been carried out, and is only verified.
   z.strictObject({
     type: z.literal('report'),
     by: z.string().optional().describe('The user who made the fix. Absent if Mendgate noticed the change by itself'),

@@ -2,6 +2,7 @@ import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { type AppliedFix, hasFailed } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
+import { commandActionId } from '../../contracts/remediation/command.ts';
 import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -72,7 +73,10 @@ const isFallback = (candidate: Candidate, all: readonly Candidate[]): boolean =>
 
 function addRecords(candidate: UnrankedPlan, { strategies, attempts }: History): Candidate {
   const name = getStrategyName(candidate.plan);
-  const records = findRecords(strategies, name, hashFix(candidate.plan));
+  const found = findRecords(strategies, name, hashFix(candidate.plan));
+  // How other commands went says nothing about this one.
+  const isCommand = candidate.plan.action.id === commandActionId;
+  const records = isCommand ? { cause: undefined, namespace: undefined, resource: undefined, fix: found.fix } : found;
   const suggestion = attempts.findLast(hasFailed)?.reflection?.suggestions.find(({ strategy }) => strategy === name);
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
   return { ...candidate, records, advice, balance: getBalance(records.fix) };
