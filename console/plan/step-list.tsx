@@ -56,13 +56,14 @@ const Note = ({ text }: { text: string | undefined }): ReactNode =>
   text && <Box color="text-body-secondary">{text}</Box>;
 
 function StepCommands({ step, onCopy }: { step: StepView } & Pick<StepListProps, 'onCopy'>): ReactNode {
-  const { number, asked, isReference, patch, undo, hasRun } = step;
+  const { number, asked, isReference, patch, template, undo, hasRun } = step;
   const text = getText(step);
   const kind = asked === 'rollback' ? 'undo' : text === patch ? 'patch' : 'command';
   return (
     <>
       {text !== undefined && kind === 'patch' && <p>Commit this patch:</p>}
       {text !== undefined && <CommandBlock text={text} name={`${kind} of step ${number}`} onCopy={asked && onCopy} />}
+      {template !== undefined && <CommandBlock text={template} name={`request of step ${number}`} />}
       {/* The undo is collapsed, so that nobody copies it in place of the command. */}
       {undo !== undefined && asked !== 'rollback' && !isReference && (
         <details className="mg-details">

@@ -21,13 +21,14 @@ export function listStepBlocks(steps: readonly StepView[], options: FormatOption
   return [...blocks, ...toChange(formatUserUndos(steps))];
 }
 
-function formatCommands({ command, patch, undo, runBy, asked, withheld }: StepView): string[] {
+function formatCommands({ command, patch, template, undo, runBy, asked, withheld }: StepView): string[] {
   if (withheld === 'objections')
     return [formatNote("The request shows the command once you acknowledge the policy's objections.")];
   if (asked === 'rollback') return undo ? formatForCopying(undo) : [];
   const format = runBy === 'user' ? formatForCopying : formatForReading;
   return [
     ...(command ? format(command) : []),
+    ...(template ? formatForReading(template) : []),
     ...(patch ? [formatNote('Commit this patch:'), ...format(patch)] : []),
     ...(undo && runBy === 'mendgate' ? [formatNote('To undo it:'), ...format(undo)] : []),
   ];

@@ -13,9 +13,12 @@ export const formatAws = (region: string | undefined, ...args: string[]): string
   formatWords('aws', ...args, ...(region ? ['--region', region] : []));
 
 /** Joins statements, and makes them refuse to run with the credentials of another AWS account. */
-export function requireAccount(account: string | undefined, ...statements: string[]): string {
+export function requireAccount(
+  { account, region }: Pick<CommandLocation, 'account' | 'region'>,
+  ...statements: string[]
+): string {
   if (account === undefined) return statements.length === 1 ? statements.join() : formatScript(...statements);
-  const read = 'aws sts get-caller-identity --query Account --output text';
+  const read = formatAws(region, 'sts', 'get-caller-identity', '--query', 'Account', '--output', 'text');
   return formatScript(
     requireOutput(read, formatWords(account), `Sign in to AWS account ${account} first.`),
     ...statements,
@@ -39,10 +42,10 @@ export function renderAwsStep(
   const region = ref.region ?? location.region;
   const write = formatCall({ ...request, uses: Object.fromEntries(saved.map((name) => [name, name])) }, region);
   return requireAccount(
-    ref.account ?? location.account,
+    { account: ref.account ?? location.account, region },
     ...calls.map((call) => formatStatement(call, region, ref.name)),
     // A response can have secrets, such as the variables of a function.
-    `${write} >/dev/null &&`,
+    `\n${write} >/dev/null &&`,
     "  echo 'AWS accepted the change.'",
   );
 }

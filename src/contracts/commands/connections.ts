@@ -45,8 +45,8 @@ export function formatSql(
   }
   if (type !== 'mysql') return undefined;
   const script = values.length > 0 ? bindForMysql(statement, values) : statement;
-  const safety = ['--binary-mode', '--local-infile=0'];
-  return formatWords('mysql', ...safety, '-h', host, '-P', port, '-u', user, '-p', '-D', database, '-e', script);
+  const options = ['--binary-mode', '--local-infile=0', '--default-character-set=utf8mb4'];
+  return formatWords('mysql', ...options, '-h', host, '-P', port, '-u', user, '-p', '-D', database, '-e', script);
 }
 
 type Value = SqlRequest['values'][number];
@@ -98,5 +98,6 @@ function formatAwsCall({ address }: ConnectionInfo, { service, operation, input 
   const account = /^arn:[\w-]+:iam::(\d{12}):/.exec(address)?.[1];
   const options = Object.keys(input).length > 0 ? ['--cli-input-json', formatJson(input)] : [];
   const group = service === 's3' ? 's3api' : service;
-  return requireAccount(account, formatAws(address.split(' ').at(-1), group, toCliName(operation), ...options));
+  const region = address.split(' ').at(-1);
+  return requireAccount({ account, region }, formatAws(region, group, toCliName(operation), ...options));
 }

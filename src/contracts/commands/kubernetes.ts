@@ -44,7 +44,10 @@ function renderPatch(ref: ObjectRef, stored: readonly PatchOp[], location: Comma
   const patch = formatVerb('patch', ref, location, ...nameManager(location), '--type=json');
   if (!hasPlaceholder(ops)) return `${patch} -p ${quoteLines(formatList(ops.map(formatJson)))}`;
   const read = formatVerb('get', ref, location, '-o', 'json');
-  return `${read} | ${formatPatchFiller(ops, ref)} |\n${patch} --patch-file=/dev/stdin`;
+  // kubectl reports success for an empty patch, so it must not run if jq has failed.
+  return formatScript(
+    chain(`patch=$(${read} | ${formatPatchFiller(ops, ref)})`, `printf %s "$patch" | ${patch} --patch-file=/dev/stdin`),
+  );
 }
 
 /** Which pods are stuck shows only after the controller has acted, so the user is told to look. */

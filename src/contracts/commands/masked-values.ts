@@ -18,7 +18,7 @@ export function formatPatchFiller(ops: readonly PatchOp[], { kind, name }: Objec
     return isCompared ? [] : `{"op":"${op.op}","path":${formatJson(op.path)},"value":${value}}`;
   });
   const unchanged = '{"op":"test","path":"/metadata/resourceVersion","value":.metadata.resourceVersion}';
-  return secrets.formatJq('-c', formatList([unchanged, ...filled]));
+  return secrets.formatJq('-ce', formatList([unchanged, ...filled]));
 }
 
 /** Formats a jq command that prints a manifest with its real values. */

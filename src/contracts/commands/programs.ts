@@ -9,8 +9,8 @@ import { formatWords } from './shell.ts';
 export function renderProgram(command: Command, ref: Resource, location: CommandLocation): string | undefined {
   if (command.program === 'sql') return formatSql(command.connection, command.statement);
   const { program, args } = command;
-  if (program === 'aws')
-    return requireAccount(ref.account ?? location.account, formatAws(ref.region ?? location.region, ...args));
+  const { account = location.account, region = location.region } = ref;
+  if (program === 'aws') return requireAccount({ account, region }, formatAws(region, ...args));
   const scope = [
     ...(location.context ? [program === 'helm' ? '--kube-context' : '--context', location.context] : []),
     ...(ref.namespace ? ['-n', ref.namespace] : []),

@@ -26,15 +26,17 @@ export const formatJson = (value: unknown): string =>
     characters.replace(/[^\ud800-\udfff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
   );
 
-/** Quotes lines as one word that keeps its line breaks. Use it only where indentation has no meaning, as in JSON. */
+/** Quotes lines of JSON or jq as one word. Before version 5, bash expands a `!` on any line of a quote but the first. */
 export function quoteLines(lines: readonly string[]): string {
   const quoteLine = (line: string) =>
-    line.replaceAll("'", "'\\''").replace(hiddenCharacters, (characters) => `'${quoteShellWord(characters)}'`);
+    line
+      .replace(/!(?! )/g, '\\u0021')
+      .replaceAll("'", "'\\''")
+      .replace(hiddenCharacters, (characters) => `'${quoteShellWord(characters)}'`);
   return `'${lines.map(quoteLine).join('\n')}'`;
 }
 
-/** Indents each line. */
-export const indent = (text: string): string => text.replace(/^/gm, '  ');
+const indent = (text: string): string => text.replace(/^(?=.)/gm, '  ');
 
 /** Joins commands, so that each runs only if the previous one has succeeded. */
 export const chain = (...commands: string[]): string => commands.join(' &&\n');
@@ -42,9 +44,12 @@ export const chain = (...commands: string[]): string => commands.join(' &&\n');
 /** Joins statements in a subshell, so that `exit` and their variables do not affect the user's shell. */
 export const formatScript = (...statements: string[]): string => `(\n${indent(statements.join('\n'))}\n)`;
 
-/** Formats a statement for {@link formatScript} that ends it with a message, unless a command prints the expected word. */
+/**
+ * Formats a statement for {@link formatScript} that ends it with a message, unless a command prints the expected word.
+ * The command is not in double quotes, within which an interactive shell could expand a `!` from its history.
+ */
 export const requireOutput = (command: string, expected: string, message: string): string =>
-  `[ "$(${command})" = ${expected} ] ||\n  { ${formatWords('echo', message)} >&2; exit 1; }`;
+  `[[ $(${command}) = ${expected} ]] ||\n  { ${formatWords('echo', message)} >&2; exit 1; }`;
 
 /** Says that a command was not run because its target is no longer as the plan expects. */
 export const describeStale = (target: string): string =>

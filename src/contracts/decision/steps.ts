@@ -32,6 +32,8 @@ export const StepView = z.strictObject({
   command: z.string().optional(),
   /** The YAML to commit, for a change in Git without a pull request. It is shown when a command would be. */
   patch: z.string().optional(),
+  /** What a runbook's step sends, if no `command` can be rendered in advance. It is for reading, and cannot be pasted. */
+  template: z.string().optional(),
   /** Whether the step has an undo, even if that is not shown. */
   hasUndo: z.boolean(),
   undo: z.string().optional(),
@@ -117,10 +119,18 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
     isReference: !isByUser && !hasOwnCommand(step),
     command: showsCommand ? command : undefined,
     patch: showsCommand ? patch : undefined,
+    template: showsCommand && command === undefined ? formatTemplate(step) : undefined,
     hasUndo: undo !== undefined || (step.type !== 'command' && hasRollback(step)),
     undo: showsUndo ? undo : undefined,
     withheld: (command ?? patch) !== undefined && !showsCommand && !showsUndo ? withheld : undefined,
   };
+}
+
+function formatTemplate(step: PlanStep): string | undefined {
+  if (step.type !== 'runbook.step' || step.connection === undefined) return undefined;
+  const { connection, definition, preview } = step;
+  const condition = definition.if === undefined ? '' : `, if ${definition.if.trim()}`;
+  return `On ${connection.name} (${connection.address})${condition}:\n${preview}`;
 }
 
 function findReasonToWithhold(context: StepContext, isByUser: boolean): StepView['withheld'] {
@@ -143,8 +153,8 @@ function isInEffect(position: number, { userSteps, status, operations = [] }: St
 }
 
 /** Removes the command and the undo of a step, for a reader who is not signed in. */
-export function withholdCommands({ command, patch, undo, ...step }: StepView): StepView {
-  const hasCommand = (command ?? patch ?? undo) !== undefined || step.withheld === 'objections';
+export function withholdCommands({ command, patch, template, undo, ...step }: StepView): StepView {
+  const hasCommand = (command ?? patch ?? template ?? undo) !== undefined || step.withheld === 'objections';
   return hasCommand ? { ...step, withheld: 'not_signed_in' } : step;
 }
 
