@@ -67,6 +67,7 @@ const eventLabels: Record<z.infer<typeof ChannelEvent>, string> = {
   policy_overridden: 'A user runs a plan against the policy',
   action_required: 'A fix needs someone to act',
   rolled_back: 'A fix was rolled back',
+  no_action: 'An alert fires, but nothing needs doing',
   escalated: 'An incident was escalated',
   reminder: 'An approval is still pending',
   approval_escalated: 'An approval is overdue',

@@ -19,6 +19,7 @@ export interface IncidentRow {
   status: IncidentStatus;
   isMitigated?: Incident['isMitigated'];
   waitEndsAt?: Incident['waitEndsAt'];
+  needsNoAction?: Incident['needsNoAction'];
   severity: Severity | undefined;
   location: string;
   cluster: string;
@@ -51,6 +52,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     status: incident.status,
     isMitigated: incident.isMitigated,
     waitEndsAt: incident.waitEndsAt,
+    needsNoAction: incident.needsNoAction,
     severity: incident.triage?.severity,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),

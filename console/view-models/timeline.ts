@@ -78,6 +78,7 @@ const milestones: ReadonlySet<EventName> = new Set([
   'incident_merged',
   'incident_reopened',
   'incident_escalated',
+  'incident_needs_no_action',
   'incident_closed',
 ]);
 

@@ -79,11 +79,11 @@ export function formatObservations(lines: readonly string[], { width }: FormatOp
 }
 
 function formatHealth(
-  { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [] }: OfflineDiagnosis,
+  { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [], idle }: OfflineDiagnosis,
   { at, width }: FormatOptions,
 ): string[] {
   const snapshotNote = source === 'snapshot' ? ` Ages are relative to the snapshot, ${formatUtcMinute(at)}.` : '';
-  if (healthy && starting.length > 0) return [];
+  if (idle || (healthy && starting.length > 0)) return [];
   if (healthy && omittedKinds.length === 0) return [`${colorize('green', 'Healthy')}: no problems found.`];
   if (healthy) {
     const missing = `Not checked (missing from the snapshot): ${omittedKinds.join(', ')}.`;

@@ -37,6 +37,7 @@ const common = {
     'policy_overridden',
     'action_required',
     'rolled_back',
+    'no_action',
     'escalated',
   ]),
 };

@@ -75,6 +75,7 @@ export interface ChannelMessage {
     severity: Severity;
     status: IncidentStatus;
     isMitigated?: true;
+    needsNoAction?: true;
     isAcknowledged: boolean;
     needsDecision: boolean;
     mergedInto?: string;

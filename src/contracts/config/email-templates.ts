@@ -3,6 +3,7 @@ import * as z from 'zod';
 /** The changes to an incident that users are notified of. */
 export const IncidentEmailEvent = z.enum([
   'escalated',
+  'no_action',
   'rolled_back',
   'recovered',
   'closed',

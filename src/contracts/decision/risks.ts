@@ -2,7 +2,7 @@ import { toSentence } from '../common/text.ts';
 import { hasVerification } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
-import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../remediation/step.ts';
+import { hasRollback, isIrreversible, isReadPlan, isSuggested, type PlanStep } from '../remediation/step.ts';
 import type { Readers } from './section.ts';
 import { type Entry, type PlanContext, toEntries } from './section.ts';
 import { hasOwnCommand } from './steps.ts';
@@ -71,7 +71,7 @@ function listRollbackLimits({ plan, dryRun }: PlanContext): Entry[] {
 
 /** Lists why the problem may remain after a plan has run. */
 function listFixLimits(plan: Plan): Entry[] {
-  const { remainingCause, opinion } = plan;
+  const { remainingCause, lastingFix, opinion } = plan;
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const advice = isUnverified && 'The runbook has no checks, so check the result yourself.';
   // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
@@ -80,7 +80,10 @@ function listFixLimits(plan: Plan): Entry[] {
     ...toEntries('Undoes a fix', plan.verification.type === 'none' && plan.solution, info),
     ...toEntries('No verification', advice, warning),
     ...toEntries('Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason, info),
-    ...toEntries('Only a mitigation', mitigation, info),
+    ...(lastingFix
+      ? toEntries('Only a stopgap', `The cause remains. Lasting fix: ${toSentence(lastingFix)}`, warning)
+      : toEntries('Only a mitigation', mitigation, info)),
+    ...toEntries('Only a read', isReadPlan(plan) && 'It fixes nothing. The LLM continues with its output.', info),
   ];
 }
 

@@ -3,7 +3,7 @@ import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { ActionCall, Opinion, Origin, Target } from '../remediation/plan.ts';
+import { ActionCall, Opinion, Origin, Stopgap, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
 import { CitedLine, EvidenceLine, FailedRead, LogStore } from './evidence.ts';
 import { Observation } from './observation.ts';
@@ -23,6 +23,7 @@ export const SuggestedAction = z.strictObject({
   /** Why Mendgate does not plan a fix that it considered. */
   refusal: z.string().optional(),
   opinion: Opinion.optional(),
+  stopgap: Stopgap.optional(),
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
 nameSchema({ SuggestedAction }, 'A fix that Mendgate can plan, or advice.');
@@ -61,6 +62,8 @@ const SeparateFinding = z.strictObject({
   actions: z.array(SuggestedAction),
   /** What an LLM advises besides its plan, such as whom to ask. It is not verified, and has no command. */
   advice: z.string().optional(),
+  /** Set if an LLM concludes that nothing needs doing. `advice` then says what would end the alert. */
+  needsNoAction: z.literal(true).optional(),
   /** The explanations that an LLM considered and rejected, each with its reason. */
   ruledOut: z.array(z.string()).optional(),
   /** Why it has its rank and confidence, and why each recent change was or was not blamed. Present only on request. */
@@ -106,6 +109,10 @@ export const StartingWorkload = z.strictObject({
 });
 export type StartingWorkload = z.infer<typeof StartingWorkload>;
 
+/** A healthy resource between two runs, whose alerts fire only for lack of data. `evidence` shows its last run. */
+export const IdleResource = z.strictObject({ object: Target, evidence: CitedLine });
+export type IdleResource = z.infer<typeof IdleResource>;
+
 /** The output of `mendgate diagnose --format json`. This is a public interface; changes must be additive. */
 export const Diagnosis = z.strictObject({
   schema: z.literal('mendgate.diagnosis/1'),
@@ -119,6 +126,7 @@ export const Diagnosis = z.strictObject({
   observations: z.array(Observation).optional(),
   evidenceGaps: z.array(EvidenceGap),
   starting: z.array(StartingWorkload).optional(),
+  idle: IdleResource.optional(),
   /** For firing alerts without a known cause: the signals that no source had. No read failed, so they are not gaps. */
   missingSignals: z.array(z.string()).optional(),
 });

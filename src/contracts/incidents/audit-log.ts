@@ -72,6 +72,7 @@ export const EventName = z.enum([
   'remediation_closed',
   'incident_closed',
   'incident_escalated',
+  'incident_needs_no_action',
   'incident_acknowledged',
   'incident_assigned',
   'incident_reopened',

@@ -60,6 +60,8 @@ export const Incident = z.strictObject({
   isMitigated: z.literal(true).optional(),
   /** Set with `escalated` while only another incident delays its recovery. Until then, users see the status `waiting`. */
   waitEndsAt: Instant.optional(),
+  /** Set with `escalated` if nothing needs doing. The incident then only stays visible until its alerts resolve. */
+  needsNoAction: z.literal(true).optional(),
   /** A one-sentence explanation of the status. */
   reason: z.string(),
   title: z.string(),
@@ -183,6 +185,8 @@ export const FindingRecord = z.strictObject({
   actions: z.array(SourcedCall),
   /** The calls that are planned only if a user asks. */
   onRequest: z.array(SourcedCall).optional(),
+  /** What removes the cause after an LLM's stopgap. It changes other objects, so it has an analysis of its own. */
+  lastingFix: z.strictObject({ title: z.string(), call: SourcedCall, analysis: AnalysisResult }).optional(),
   /** The faults that would keep the object failing after this one is fixed. */
   otherFaults: z.array(z.string()).optional(),
   affected: z.array(AnalysisResult.shape.object).optional(),

@@ -52,7 +52,16 @@ export interface StatusLabel {
 const label = (name: string, tone: StatusLabel['tone'], meaning: string): StatusLabel => ({ name, tone, meaning });
 
 /** The statuses of an incident that users see and filter by. */
-export const StatusName = z.enum(['open', 'waiting', 'running', 'recovered', 'mitigated', 'escalated', 'closed']);
+export const StatusName = z.enum([
+  'open',
+  'waiting',
+  'running',
+  'recovered',
+  'mitigated',
+  'no_action',
+  'escalated',
+  'closed',
+]);
 export type StatusName = z.infer<typeof StatusName>;
 
 /** The label of each status of an incident. */
@@ -66,6 +75,7 @@ export const incidentLabels = {
   running: label('running', 'in-progress', 'A fix is being applied or verified'),
   recovered: label('recovered', 'success', 'The symptoms ended after a fix, and stayed away'),
   mitigated: label('mitigated', 'info', 'The symptoms ended, but their cause remains'),
+  no_action: label('no action needed', 'info', 'An alert fires, but the evidence shows nothing to fix'),
   escalated: label('escalated', 'error', 'A user has to take over'),
   closed: label('closed', 'stopped', 'The incident ended without a verified fix'),
 } satisfies Record<StatusName, StatusLabel>;
@@ -75,13 +85,19 @@ export interface StatusFields {
   status: IncidentStatus;
   isMitigated?: true | undefined;
   waitEndsAt?: string | undefined;
+  needsNoAction?: true | undefined;
 }
 
 /** Returns the status of an incident that users see. */
-export function getStatusName({ status, isMitigated, waitEndsAt }: StatusFields): StatusName {
+export function getStatusName({ status, isMitigated, waitEndsAt, needsNoAction }: StatusFields): StatusName {
   if (status === 'recovered' && isMitigated) return 'mitigated';
+  if (status === 'escalated' && needsNoAction) return 'no_action';
   return status === 'escalated' && waitEndsAt ? 'waiting' : status;
 }
+
+/** Returns how the API reports an incident. One that needs no action has neither succeeded nor failed. */
+export const getStatusView = (incident: StatusFields) =>
+  getStatusName(incident) === 'no_action' ? { ...statusViews.closed, success: null } : statusViews[incident.status];
 
 /** The progress or outcome of a remediation, or the status of its approval request. */
 type PlanStatus =
@@ -109,6 +125,7 @@ export const planLabels = {
   unverified: label('applied, not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
   kept: label('not enough', 'warning', 'The fix did not end the incident, but stays in effect'),
   recurred: label('recurred', 'warning', 'The problem returned while the fix was in effect'),
+  read: label('read', 'info', 'The plan only read something, and the investigation continued with its output'),
   rolled_back: label('rolled back', 'warning', 'The fix was applied and then undone'),
   failed: label('failed', 'error', 'The plan could not be completed, or did not help'),
   refused: label('refused', 'error', 'The plan did not pass the safety check, the dry run or the policy'),

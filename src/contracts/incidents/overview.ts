@@ -5,7 +5,7 @@ import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { opinionLabel } from '../llm/opinion.ts';
 import type { Incident } from './incident.ts';
-import { getStatusName } from './lifecycle.ts';
+import { getStatusName, incidentLabels } from './lifecycle.ts';
 
 /** A piece of evidence for a cause. The lines of a `log` are quoted, and those of a `change` are a unified diff. */
 export const Exhibit = z.strictObject({
@@ -30,6 +30,7 @@ export const IncidentOverview = z.strictObject({
     'recovered',
     'escalated',
     'unexplained',
+    'no_action',
     'closed',
   ]),
   /** A detail of the status, such as "Needs approval" or "Applied, not verified". Show it with `formatStatus`. */
@@ -107,7 +108,7 @@ export function formatIncidentTitle({
 
 /** Names an incident's status as lists and filters do, followed by its detail: `escalated: cause unknown`. */
 export function formatStatus(incident: Incident, { label }: Pick<IncidentOverview, 'label'>): string {
-  const status = getStatusName(incident);
+  const status = incidentLabels[getStatusName(incident)].name;
   const detail = label.toLowerCase();
   return detail === status ? status : `${status}: ${detail}`;
 }

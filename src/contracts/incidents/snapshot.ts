@@ -17,6 +17,7 @@ const DiagnosedAlert = z.object({
     service: true,
     host: true,
     severity: true,
+    condition: true,
     startedAt: true,
     alarm: true,
   }).shape,

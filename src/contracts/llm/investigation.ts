@@ -47,6 +47,11 @@ export const ProposedFinding = z.strictObject({
   plan: ProposedPlan,
   objections: z.array(z.strictObject({ candidate: z.string().max(100), reason: z.string().min(1).max(400) })).max(10),
   advice: z.string().max(600).nullable().describe('What no step can do, in words. Never a command'),
+  lastingFix: z
+    .strictObject({ advice: z.string().min(1).max(400), plan: ProposedPlan })
+    .optional()
+    .describe('Only if `plan` is a stopgap that leaves the cause in place: what removes it, in words and any steps'),
+  needsNoAction: z.boolean().optional().describe('True only if the evidence shows that nothing needs doing'),
 });
 export type ProposedFinding = z.infer<typeof ProposedFinding>;
 
@@ -107,6 +112,19 @@ export const AgentStatus = z.enum([
 ]);
 export type AgentStatus = z.infer<typeof AgentStatus>;
 
+/** What a model was asked about. An answer is used again for as long as it fits. */
+export const Situation = z.strictObject({
+  /** A hash of all that calls for a new answer whenever it changes. */
+  state: z.string(),
+  /** A hash for each kind of alert. */
+  alerts: z.array(z.string()),
+  /** A hash for each resource that the alerts are about. */
+  subjects: z.array(z.string()),
+  /** A hash for each error in the logs. */
+  errors: z.array(z.string()),
+});
+export type Situation = z.infer<typeof Situation>;
+
 /** The result of an investigation. Its finding is untrusted until `applyInvestigation` has validated it. */
 export const InvestigationResult = z.strictObject({
   status: AgentStatus,
@@ -115,5 +133,7 @@ export const InvestigationResult = z.strictObject({
   steps: z.array(AgentStep),
   observations: z.array(Observation),
   finding: ProposedFinding.nullable(),
+  /** Absent if the result must not be used for another investigation, as after a failure. */
+  situation: Situation.optional(),
 });
 export type InvestigationResult = z.infer<typeof InvestigationResult>;

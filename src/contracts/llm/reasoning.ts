@@ -4,9 +4,7 @@ import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Triage } from '../incidents/incident.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { Solution } from '../knowledge/graph.ts';
-import type { Reflection } from '../learning/episode.ts';
 import { UserFix } from '../learning/user-fix.ts';
-import type { Plan } from '../remediation/plan.ts';
 import { InvestigationResult } from './investigation.ts';
 
 /** Explains why a stage was skipped or is incomplete, and what to do about it. */
@@ -58,15 +56,6 @@ export const Reasoning = z.strictObject({
 });
 export type Reasoning = z.infer<typeof Reasoning>;
 nameSchema({ Reasoning }, 'What the knowledge base and the LLM added to an incident.');
-
-/** A plan that ran without success, was rejected or was refused by the dry run. The model's input lists it. */
-export interface SpentFix {
-  plan: Plan;
-  result: 'kept' | 'failed' | 'rejected' | 'refused';
-  reason: string | undefined;
-  /** What was concluded from its failure. */
-  reflection?: Reflection | undefined;
-}
 
 const jobScope = { tenant: z.string(), incident: z.string() };
 /** A message on the `llmJobs` queue. */

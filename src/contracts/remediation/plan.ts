@@ -28,6 +28,10 @@ export const llmAnalyzerId = 'llm';
 /** Returns the origin of an analysis result or a precondition. */
 export const getOrigin = ({ analyzer }: { analyzer: string }): Origin => (analyzer === llmAnalyzerId ? 'llm' : 'rules');
 
+/** An LLM's statement that a fix leaves the cause in place. Both fields are untrusted text. */
+export const Stopgap = z.strictObject({ remainingCause: z.string(), lastingFix: z.string() });
+export type Stopgap = z.infer<typeof Stopgap>;
+
 /**
  * What an LLM said about a fix of the rules. `missing` means that it was asked and reached no decision. `reason` is
  * untrusted text.
@@ -35,6 +39,9 @@ export const getOrigin = ({ analyzer }: { analyzer: string }): Origin => (analyz
 export const Opinion = z.strictObject({
   verdict: z.enum(['recommended', 'opposed', 'missing']),
   reason: z.string(),
+  /** Set with `recommended`: the confidence of the LLM's finding. */
+  confidence: z.number().min(0).max(1).optional(),
+  stopgap: Stopgap.optional(),
 });
 export type Opinion = z.infer<typeof Opinion>;
 nameSchema({ Opinion }, 'What an LLM said about a fix of the rules.');
@@ -86,7 +93,7 @@ export type ActionCall = z.infer<typeof ActionCall>;
 nameSchema({ ActionCall }, 'An action from the catalog and its parameters.');
 
 /** An action call that a plan can be built from. `source` is the least reliable source of its values. */
-export const SourcedCall = ActionCall.extend({ source: ValueSource });
+export const SourcedCall = ActionCall.extend({ source: ValueSource, stopgap: Stopgap.optional() });
 export type SourcedCall = z.infer<typeof SourcedCall>;
 
 /**
@@ -230,6 +237,8 @@ export const Plan = z.strictObject({
   weakLink: z.enum(['infrastructure', 'time', 'symptom']).optional(),
   /** Set if the plan is a mitigation: a clause that says what stays wrong. */
   remainingCause: z.string().optional(),
+  /** What removes that cause, according to an LLM. */
+  lastingFix: z.string().optional(),
   pattern: z.string(),
   action: ActionCall,
   /** The other candidate actions that would make exactly the same writes. Rules about them apply to this plan. */

@@ -22,6 +22,8 @@ export const RemediationOutcome = z.enum([
   'kept',
   // Verified as recovered, but the problem returned with the fix in place.
   'recurred',
+  // It only read something, and the investigation continues with the output.
+  'read',
   'rolled_back',
   'rejected',
   'expired',

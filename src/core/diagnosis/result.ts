@@ -16,6 +16,7 @@ import { listMissingSignals } from './doubts.ts';
 import { createReportedTest, listGaps, listUnlocated } from './gaps.ts';
 import type { Graph } from './graph/graph.ts';
 import { addEvidence, listAffected } from './hypothesis.ts';
+import { findIdleResource } from './idle.ts';
 import { listFindingGaps } from './incomplete-evidence.ts';
 import { listObservations } from './observed.ts';
 import { identifyPod } from './pod-context.ts';
@@ -52,7 +53,17 @@ export interface DiagnosisResult
  * @param options - With `explain`, each finding says what the stages decided about it, and the result says what was refuted.
  */
 export const toDiagnosis = (
-  { source, healthy, findings, evidenceGaps, starting, missingSignals, observations, refutations }: DiagnosisResult,
+  {
+    source,
+    healthy,
+    findings,
+    evidenceGaps,
+    starting,
+    idle,
+    missingSignals,
+    observations,
+    refutations,
+  }: DiagnosisResult,
   { explain = false } = {},
 ): Diagnosis => ({
   schema: 'mendgate.diagnosis/1',
@@ -66,6 +77,7 @@ export const toDiagnosis = (
   ...(observations && { observations }),
   evidenceGaps,
   ...(starting && { starting }),
+  ...(idle && { idle }),
   ...(missingSignals && { missingSignals }),
 });
 
@@ -86,7 +98,9 @@ export function buildResult(graph: Graph, selection: Selection, alerting: Alerti
   // If nothing was examined, one evidence gap says so, and no alert is reported as located or unlocated.
   const examined = graph.record.notExamined === undefined ? alerting : undefined;
   const findings = toFindings(graph, selection, alerting);
-  const evidenceGaps = listGaps(graph, selection, findings, alerting);
+  const idle = examined && findings.length === 0 ? findIdleResource(graph, examined) : undefined;
+  // An idle resource is not unhealthy, although its alert fires.
+  const evidenceGaps = listGaps(graph, selection, findings, alerting).filter((gap) => !(idle && isUnexplained(gap)));
   const starting = listStarting(graph, findings, alerting);
   const unexplained = evidenceGaps.filter(isUnexplained).map((gap) => parseUnexplainedGap(gap).object);
   const observations = listObservations(graph, findings, unexplained, alerting);
@@ -97,6 +111,7 @@ export function buildResult(graph: Graph, selection: Selection, alerting: Alerti
     findings,
     evidenceGaps,
     ...(starting.length > 0 && { starting }),
+    ...(idle && { idle }),
     ...(observations.length > 0 && { observations }),
     ...(missingSignals.length > 0 && { missingSignals }),
     unrelated: summarizeUnrelated(selection),

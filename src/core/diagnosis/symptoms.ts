@@ -16,7 +16,7 @@ import { selectSuspectMembers } from './suspect-members.ts';
 type AlertLocation = Pick<Alert, 'resource' | 'namespace' | 'workload' | 'service' | 'host'>;
 
 /** An alert, and what its own query showed. A resolved one says what to examine, but is no sign of a failure. */
-export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | 'startedAt' | 'alarm'> {
+export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | 'condition' | 'startedAt' | 'alarm'> {
   title?: string;
   query?: AlertQuery | undefined;
   isResolved?: boolean;

@@ -99,6 +99,7 @@ export async function suggestRunbook(ports: DraftPorts, incident: Incident): Pro
 function isDue(incident: Incident, job: DraftJob | undefined, { automatic }: DraftingSettings): boolean {
   if (job?.result.status === 'pending') return job.suggestion === undefined;
   if (!automatic || incident.status !== 'escalated' || incident.runbook !== undefined) return false;
+  if (incident.needsNoAction) return false;
   // A draft matches an alert's name. The title of a requested runbook or submitted plan is none.
   if (incident.alerts === 0) return false;
   return (

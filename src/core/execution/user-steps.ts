@@ -1,9 +1,11 @@
 // Follows the steps that a user runs. Mendgate only looks at their targets, and records what it sees or is told.
+
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
+import { isReadPlan } from '../../contracts/remediation/step.ts';
 import type { UserReport, UserSteps } from '../../contracts/remediation/user-steps.ts';
 import type { ObserveContext, StepResult, StepState } from './executors/executor.ts';
 import { isSameObject } from './executors/kubernetes/client.ts';
@@ -32,6 +34,7 @@ export const isBaselineOld = (measuredAt: Instant, openedAt: Instant, now: Insta
  * them, and closing the incident before Mendgate knows of it would leave the fix without a verdict.
  */
 export function getSecondsToNotice({ steps }: Plan, { openedAt }: ApprovalRequest, now: Instant): number {
+  if (isReadPlan({ steps })) return 0;
   const isVisible = steps.every((step) => getExecutor(step).observe !== undefined);
   return isVisible ? 2 * getWatchDelay(openedAt, now) : reportSeconds;
 }

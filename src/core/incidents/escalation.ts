@@ -5,7 +5,7 @@ import type { RemediationOutcome } from '../../contracts/remediation/remediation
 import type { Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
-import { type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
+import { type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 
 /** Why an incident needs a human. */
 export interface Escalation {
@@ -26,8 +26,8 @@ type NewIncident = Omit<Incident, 'status' | 'reason'>;
 type Notified = NonNullable<Incident['notified']>;
 
 /**
- * Writes a stored or new incident as `escalated`, together with the notification and the audit entry. Nothing else
- * sets that status. Channels get every escalation. Email leaves out one that only repeats the last.
+ * Writes a stored or new incident as `escalated`, together with the notification and the audit entry. Only this
+ * file sets that status. Channels get every escalation. Email leaves out one that only repeats the last.
  */
 export function buildEscalation(
   target: Stored<Incident> | NewIncident,
@@ -48,6 +48,7 @@ export function buildEscalation(
     closedAt: undefined,
     closedAs: undefined,
     waitEndsAt,
+    needsNoAction: undefined,
     ...(!isSilent && { notified }),
     // An earlier acknowledgement would also acknowledge a page that nobody has seen.
     ...(isNew && !isSilent && { acknowledged: undefined }),
@@ -67,6 +68,44 @@ export function buildEscalation(
       ...(isSilent ? [] : [announcement]),
     ],
     log: waitEndsAt ? [] : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
+  };
+}
+
+const noActionReason = 'nothing needs doing';
+
+/**
+ * Leaves an incident as it is, because nothing needs doing. It has the stored status of an escalated one, so that it stays
+ * visible, is checked again and closes with its alerts. Users are told once. Untrusted text can mislead a model, so the
+ * subscribers of `escalated` are told too if the incident is critical.
+ */
+export function buildNoActionNotice(
+  stored: Stored<Incident>,
+  { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
+): { writes: Write[]; log: AuditEntryDraft[] } {
+  const { id, triage, notified: earlier } = stored.value;
+  const notified = { reason: noActionReason, severity: triage?.severity ?? 'medium' };
+  const isNew = !isRepeat(earlier, notified);
+  const next: Incident = {
+    ...stored.value,
+    status: 'escalated',
+    needsNoAction: true,
+    reason: noActionReason,
+    updatedAt: at,
+    waitEndsAt: undefined,
+    ...(isNew && { notified, acknowledged: undefined }),
+  };
+  const announcement = queueAnnouncement(next, stored.rev, {
+    at,
+    event: 'no_action',
+    audience: 'approvers',
+    ...(notified.severity === 'critical' && {
+      alsoFor: 'escalated',
+      message: 'This incident is critical and its alert has not resolved, so check that you agree.',
+    }),
+  });
+  return {
+    writes: [updateItem(schemas.incident, stored, next), ...(isNew ? [announcement] : [])],
+    log: [{ at, actor, event: 'incident_needs_no_action', subject: id, detail: {} }],
   };
 }
 

@@ -15,12 +15,12 @@ import { canInvestigate, type FollowUp, type LlmHandover } from './llm-state.ts'
 /** The state of an execution is limited in size, and a reason can quote many objects. */
 const maxReasonLength = 4000;
 
-/** `spent`: another fix may help. `blocked`: only a human can continue. `neutral`: it calls for neither. */
+/** `spent`: another fix may help, and `attempt` is the last one that was used up. `blocked`: only a human can continue. `neutral`: it calls for neither. */
 type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number };
 
 /**
  * Decides whether an incident that would otherwise be escalated is investigated again. That is so if a fix has left a
- * new state behind and, with a model, also if its plans were rolled back, were rejected or did not pass the dry run.
+ * new state behind and, with a model, also if its plans were rolled back, were rejected, did not pass the dry run or only read something.
  *
  * @param remediations - Those of the current investigation. All have ended.
  * @returns The input of the next investigation, or undefined if there is none.
@@ -50,6 +50,7 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
     ?.value;
   if (proposal === undefined || outcome === 'recovered' || outcome === 'withdrawn') return { is: 'neutral' };
   if (awaitsOtherFault(remediation)) return { is: 'neutral' };
+  if (outcome === 'read') return { is: 'spent', attempt: attempt - 1 };
   if (outcome === 'rejected' || outcome === 'kept') return { is: 'spent', attempt };
   if (outcome === 'rolled_back' || outcome === 'failed')
     return (await hasFailedCleanly(store, proposal, outcome)) ? { is: 'spent', attempt } : { is: 'blocked' };

@@ -7,10 +7,10 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isRecordingOf } from '../../contracts/llm/recording.ts';
 import type { Llm } from '../platform/ports/llm.ts';
 
-/** The input of an investigation that follows fixes that failed, were rejected or did not pass the dry run. */
+/** The input of an investigation that follows a read, or fixes that failed, were rejected or did not pass the dry run. */
 export const FollowUp = z.object({
   /** The number of the next plan. It counts toward `workflow.maxAttempts`. */
-  attempt: z.int().min(2),
+  attempt: z.int().min(1),
   /** How the earlier plans ended. */
   reason: z.string(),
 });

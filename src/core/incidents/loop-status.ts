@@ -2,7 +2,7 @@ import type { LoopStage, LoopStatus } from '../../contracts/api/reflexion.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
-import { statusViews } from '../../contracts/incidents/lifecycle.ts';
+import { getStatusView } from '../../contracts/incidents/lifecycle.ts';
 import { readMetrics } from '../learning/metrics.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -28,7 +28,7 @@ function listStages(log: readonly AuditEntry[], openedAt: Instant): LoopStatus['
 /** Summarizes an incident's attempts, or throws `NotFound`. */
 export async function loadLoopStatus(store: Store, tenant: string, id: string, now: Instant): Promise<LoopStatus> {
   const incident = (await requireIncident(store, { tenant, incident: id })).value;
-  const { status, reason, openedAt, closedAt } = incident;
+  const { reason, openedAt, closedAt } = incident;
   const { alerts, proposals, episodes = [] } = await loadIncidentDetails(store, incident);
   const log = (await loadItems(store, schemas.log, incidentPartition(tenant, id), prefixes.log)).map(
     ({ value }) => value,
@@ -41,7 +41,7 @@ export async function loadLoopStatus(store: Store, tenant: string, id: string, n
     { tenant, dataset: toDataset(proposal && hasSimulationFlag(proposal)) },
     now,
   );
-  const { loop, success, requiresHuman } = statusViews[status];
+  const { loop, success, requiresHuman } = getStatusView(incident);
   return {
     id,
     link: `/api/v1/reflexion/workflows/${id}`,

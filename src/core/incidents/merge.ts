@@ -123,7 +123,8 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
   const active = await loadItem(store, schemas.active, keys.active(tenant, merge.source));
   // A user can merge incidents with different causes, so the moved alerts count as new.
   const isManual = merge.actor.kind === 'user';
-  const isNew = isManual || merge.isIncomplete;
+  // That nothing needs doing was concluded without the moved alerts, so they are new to such an incident too.
+  const isNew = isManual || merge.isIncomplete || getStatusName(target.value) === 'no_action';
   return [
     updateItem(schemas.incident, source, {
       ...source.value,

@@ -81,9 +81,7 @@ export async function buildOutcome(
   if (followUp !== undefined) {
     // The remediations of two investigations are told apart by their start time.
     const restart = {
-      reason: remediations.some(({ outcome }) => outcome === 'kept')
-        ? 'the last fix was not enough'
-        : 'the LLM is looking for another fix',
+      reason: describeFollowUp(remediations),
       waitSeconds: 1,
       input: { followUp: Json.parse(followUp) },
     };
@@ -101,6 +99,12 @@ export async function buildOutcome(
   return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }
 
+function describeFollowUp(remediations: readonly Remediation[]): string {
+  const outcomes = remediations.map(({ outcome }) => outcome);
+  if (outcomes.includes('kept')) return 'the last fix was not enough';
+  return outcomes.includes('read') ? 'the LLM has the output that it asked for' : 'the LLM is looking for another fix';
+}
+
 /**
  * Whether an undo changed nothing or only removed a temporary fix, or a fix that was reported late has no verdict. Users
  * are asked to do these things, so that must not page them.
@@ -113,11 +117,12 @@ async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome
   return fix !== undefined && isTemporary(fix.value.plan);
 }
 
-/** Lists the submitted plans that passed their checks and had no symptom to end. */
+/** Lists the plans that passed their checks and had no symptom to end: submitted ones, and a lasting fix after a stopgap. */
 async function listRoutineChanges(store: Store, remediations: readonly Remediation[]): Promise<string[]> {
   const ids: string[] = [];
-  for (const { id, tenant, incident, proposal, source, outcome } of remediations) {
-    if (source.type !== 'submission' || outcome !== 'unverified') continue;
+  for (const { id, tenant, incident, proposal, source, outcome, isRequested } of remediations) {
+    const isAskedFor = source.type === 'submission' || (source.type === 'finding' && isRequested);
+    if (!isAskedFor || outcome !== 'unverified') continue;
     const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
     const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
     if (plan?.preconditions.length === 0 && verification?.value.reason === 'no_symptom') ids.push(id);

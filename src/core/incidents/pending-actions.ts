@@ -1,6 +1,7 @@
 import type { PendingAction } from '../../contracts/api/reviews.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getStatusName } from '../../contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadEpisodes } from '../learning/memory.ts';
@@ -18,7 +19,7 @@ export async function listPendingActions(
   viewer: string,
 ): Promise<PendingAction[]> {
   const { store } = ports;
-  const { tenant, id, status, review, triage, reason, waitEndsAt } = incident;
+  const { tenant, id, review, triage, reason } = incident;
   const requests = await listItems(
     store,
     schemas.approvalRequest,
@@ -33,7 +34,7 @@ export async function listPendingActions(
     const approvalRequest = await loadApprovalDetails(ports, value, { viewer });
     actions.push({ name: getActionName(value), expiresAt: value.expiresAt, approvalRequest });
   }
-  if (status === 'escalated' && waitEndsAt === undefined)
+  if (getStatusName(incident) === 'escalated')
     actions.push({ name: 'escalation', expiresAt: null, reason, attempts: await loadEpisodes(store, tenant, id) });
   return actions;
 }

@@ -1,7 +1,9 @@
 // Mendgate may replace the plans that wait for approval, unless a user has worked on them.
+
 import type { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isReadPlan } from '../../contracts/remediation/step.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -53,10 +55,12 @@ const loadProposals = async (store: Store, { tenant, id }: Incident): Promise<Pr
     ({ value }) => value,
   );
 
-/** A plan that was withdrawn or has expired does not use up its attempt. */
+/** A read, and a plan that was withdrawn or has expired, does not use up its attempt. */
 function getNextAttempt({ restartedAt = '' }: Incident, proposals: readonly Proposal[]): number {
   const isSpent = (proposal: Proposal) =>
-    ['approved', 'executed', 'rejected'].includes(proposal.status) || getDryRunRefusal(proposal) !== undefined;
+    proposal.status === 'rejected' ||
+    (['approved', 'executed'].includes(proposal.status) && !isReadPlan(proposal.plan)) ||
+    getDryRunRefusal(proposal) !== undefined;
   const recent = proposals.filter(({ createdAt }) => createdAt >= restartedAt);
   return Math.max(1, ...recent.map((proposal) => proposal.attempt + Number(isSpent(proposal))));
 }

@@ -1,7 +1,7 @@
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { statusViews } from '../../contracts/incidents/lifecycle.ts';
+import { getStatusView } from '../../contracts/incidents/lifecycle.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
@@ -29,6 +29,7 @@ const stepsByEvent: Partial<Record<EventName, StateStep[]>> = {
   execution_finished: ['verifying'],
   outcome_observed: ['storing'],
   incident_closed: ['completed'],
+  incident_needs_no_action: ['completed'],
   incident_escalated: ['error'],
 };
 
@@ -57,7 +58,7 @@ function buildState(incident: Incident, log: readonly AuditEntry[], pendingActio
   const history = log.flatMap(({ event, seq, at }) => (stepsByEvent[event] ?? []).map((step) => ({ step, seq, at })));
   // The last event is not enough: one plan can end while another still waits.
   const current = pendingActions.length > 0 ? 'paused_for_review' : history.at(-1)?.step;
-  const step = statusViews[incident.status].step ?? current ?? 'initialized';
+  const step = getStatusView(incident).step ?? current ?? 'initialized';
   const policy = log.findLast(({ event }) => event === 'policy_evaluated')?.detail;
   return {
     incident: incident.id,

@@ -13,7 +13,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { queueAnnouncement, queueStart } from '../platform/store/outbox.ts';
 import { listItems, loadItem, loadItems, requireItem } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
-import { buildEscalation, type Escalation } from './escalation.ts';
+import { buildEscalation, buildNoActionNotice, type Escalation } from './escalation.ts';
 import { queueFinalSteps } from './final-steps.ts';
 import { buildFollowUpRow } from './past-incidents.ts';
 import { isExecuting } from './status.ts';
@@ -133,6 +133,8 @@ export async function buildCancellation(
 export interface Ending extends Escalation, Pick<Incident, 'closedAs' | 'closedAt'> {
   status: 'recovered' | 'escalated' | 'closed';
   isMitigated?: boolean;
+  /** Set with `escalated` if the incident only has to stay visible. */
+  needsNoAction?: boolean;
   /** The incident's `alertRevision` that a recovery was verified against. */
   verifiedRevision?: number | undefined;
 }
@@ -173,6 +175,8 @@ export async function buildEnding(
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
+  if (ending.needsNoAction)
+    return combine(buildNoActionNotice(stored, origin), { writes: active ? [deleteItem(active)] : [] });
   const finalSteps = ending.waitEndsAt ? [] : await queueFinalSteps(store, stored, status, at);
   const writes = [...(active ? [deleteItem(active)] : []), ...finalSteps];
   if (status === 'escalated') {
@@ -193,6 +197,7 @@ export async function buildEnding(
     dirty: false,
     flapping: undefined,
     waitEndsAt: undefined,
+    needsNoAction: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
   if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueFixSearch(next, stored.rev));

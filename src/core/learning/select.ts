@@ -8,13 +8,14 @@ import { listPatches } from '../../contracts/remediation/step.ts';
 import type { Facts } from '../diagnosis/causes/cause.ts';
 import { deriveActionCalls, type FindingContext } from '../diagnosis/causes/derive.ts';
 import type { memoryFacts } from '../diagnosis/causes/fixes/resources.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { buildPlan } from '../planning/build-plan.ts';
 import { type SelectOptions, type SelectResult, selectPlan } from '../planning/select-plan.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { hashFix, toProblem } from './fixes.ts';
 import { type History, loadHistory, type Selection } from './history.ts';
 import { rankPlans, type UnrankedPlan } from './rank.ts';
-import { findRepeat, listSpentFixes } from './spent-fixes.ts';
+import { findReadObstacle, findRepeat, listSpentFixes } from './spent-fixes.ts';
 
 type SelectionPorts = Pick<Ports, 'store' | 'settings'>;
 
@@ -27,13 +28,15 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const canRecall = isFromRules && chosen?.inputs === undefined;
   // The history is kept by object, but a model can attach the same change to a finding on another one.
   const spent = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
+  const sendLogs = await maySendLogs(ports.settings, incident.tenant);
+  const findObstacle = (plan: Plan) => findRepeat(plan, spent) ?? findReadObstacle(plan, spent, sendLogs);
   const isChangeBlamed = listBlamed(finding.analysis).length > 0;
   const rank = (built: Plan[]) => {
-    const plans = built.filter((plan) => findRepeat(plan, spent) === undefined);
+    const plans = built.filter((plan) => findObstacle(plan) === undefined);
     const recalled = canRecall ? recallFixes(history, built, options) : [];
     const derived = plans.map((plan) => ({ plan, removesBlamedChange: isChangeBlamed && plan.reverses !== undefined }));
     const ranked = rankPlans([...derived, ...recalled], history);
-    return { ...ranked, refusals: [...built.flatMap((plan) => findRepeat(plan, spent) ?? []), ...ranked.refusals] };
+    return { ...ranked, refusals: [...built.flatMap((plan) => findObstacle(plan) ?? []), ...ranked.refusals] };
   };
   return selectPlan({ ...options, rank });
 }

@@ -2,10 +2,9 @@ import { listChangedValues } from '../../contracts/aws/changes.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
-import type { SpentFix } from '../../contracts/llm/reasoning.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { listPatches } from '../../contracts/remediation/step.ts';
+import { isReadPlan, listPatches } from '../../contracts/remediation/step.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -15,11 +14,17 @@ import { schemas } from '../platform/store/schemas.ts';
 import { hashFix } from './fixes.ts';
 import { loadEpisodes } from './memory.ts';
 
+/** A plan that must not be proposed again. `read` is one that asked for a command's output. */
+export interface SpentFix {
+  plan: Plan;
+  result: 'kept' | 'failed' | 'rejected' | 'refused' | 'read';
+}
+
 /** Returns why a proposal's dry run failed, if it did. */
 export const getDryRunRefusal = ({ dryRun }: Proposal): string | undefined =>
   dryRun?.ok === false ? (dryRun.forward.ok ? dryRun.rollback : dryRun.forward).message : undefined;
 
-/** Lists the plans that were kept, failed, were rejected or did not pass the dry run since a user last restarted the incident, oldest first. */
+/** Lists the plans that are spent since a user last restarted the incident, oldest first. */
 export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '' }: Incident): Promise<SpentFix[]> {
   const [proposals, remediations, episodes] = await Promise.all([
     loadItems(store, schemas.proposal, incidentPartition(tenant, id), prefixes.proposal),
@@ -32,20 +37,15 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
     .sort((a, b) => compareByTime({ at: a.createdAt }, { at: b.createdAt }))
     .flatMap((proposal): SpentFix[] => {
       const { plan } = proposal;
+      if (isReadPlan(plan) && proposal.status === 'executed') return [{ plan, result: 'read' }];
       const episode = episodes.find((item) => item.id === proposal.id);
-      const kept = remediations.find(({ value }) => value.proposal === proposal.id && value.outcome === 'kept');
-      if (kept) return [{ plan, result: 'kept', reason: kept.value.reason }];
-      if (episode && hasFailed(episode))
-        return [{ plan, result: 'failed', reason: episode.observation.message, reflection: episode.reflection }];
+      if (remediations.some(({ value }) => value.proposal === proposal.id && value.outcome === 'kept'))
+        return [{ plan, result: 'kept' }];
+      if (episode && hasFailed(episode)) return [{ plan, result: 'failed' }];
       // The approver did not want the plan as it was before their edit either.
-      if (episode?.decision === 'rejected')
-        return listVersions(proposal, all).map((version) => ({
-          plan: version,
-          result: 'rejected',
-          reason: episode.comment,
-        }));
-      const reason = getDryRunRefusal(proposal);
-      return reason === undefined ? [] : [{ plan, result: 'refused', reason }];
+      if (proposal.status === 'rejected')
+        return listVersions(proposal, all).map((version) => ({ plan: version, result: 'rejected' }));
+      return getDryRunRefusal(proposal) === undefined ? [] : [{ plan, result: 'refused' }];
     });
 }
 
@@ -60,6 +60,7 @@ const outcomes: Record<SpentFix['result'], string> = {
   failed: 'has already failed',
   rejected: 'has already been rejected',
   refused: 'did not pass the dry run',
+  read: 'has already been run',
 };
 
 /** Returns a clause if a plan makes the same change as a spent one, whatever its action, or undoes one that was kept. */
@@ -76,6 +77,21 @@ export function findRepeat(plan: Plan, spent: readonly SpentFix[]): string | und
         (written.length > 0 && isJsonEqual(listAwsValues(earlier, 'after'), written))),
   );
   return same && `"${same.plan.title}" ${outcomes[same.result]}`;
+}
+
+/** A read does not count as an attempt, so it needs a limit of its own. */
+const maxReads = 3;
+
+/**
+ * Returns a clause if a plan asks for a read that the model cannot have.
+ *
+ * @param sendLogs - The value of the setting `llm.sendLogs`.
+ */
+export function findReadObstacle(plan: Plan, spent: readonly SpentFix[], sendLogs: boolean): string | undefined {
+  if (!isReadPlan(plan)) return undefined;
+  if (!sendLogs) return "a command's output is not sent to a model, because the setting llm.sendLogs is off";
+  const reads = spent.filter(({ result }) => result === 'read');
+  return reads.length < maxReads ? undefined : `the LLM has reached the limit of ${maxReads} reads by command`;
 }
 
 const listAwsValues = ({ steps }: Plan, side: 'before' | 'after') =>

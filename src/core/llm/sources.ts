@@ -7,9 +7,9 @@ import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
-import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
+import { describeOutputs, describePlans } from './plan-history.ts';
 import { buildIdSchema } from './structured-output.ts';
 import { omitLogEvidence, omitLogQuotes } from './without-logs.ts';
 
@@ -42,7 +42,7 @@ export function listSources(
   const { title, cluster, namespace, workload, openedAt, status, reason } = details.incident;
   const diagnosis =
     details.incident.diagnosis && (sendLogs ? details.incident.diagnosis : omitLogQuotes(details.incident.diagnosis));
-  // The reason for a status or a plan can quote a log.
+  // The reason for a status can quote a log.
   const quote = (text: string) => (sendLogs ? text : 'details withheld');
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
   const records: Source[] = [
@@ -69,7 +69,7 @@ export function listSources(
         { from: `evidence gap: ${gap.source}`, message: gap.reason },
         ...(gap.observations ?? []).slice(0, maxEvidenceLines),
       ]),
-    ...describeRemediations(details, quote),
+    ...describeRemediations(details, sendLogs),
   ];
   return [
     ...records.map((record, index) => ({ ...record, id: `S${index + 1}` })),
@@ -83,15 +83,12 @@ export function listSources(
   }));
 }
 
-function describeRemediations(
-  { remediations, proposals, decisions, reasoning }: IncidentDetails,
-  quote: (text: string) => string,
-): Source[] {
-  const plans = remediations.map(({ proposal, outcome, reason }) => {
-    const plan = proposals.find(({ id }) => id === proposal)?.plan;
-    const description = plan && `${plan.title} (${getPlanRisk(plan)} risk). Basis: ${quote(plan.basis)}`;
-    return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${quote(reason)})` };
-  });
+function describeRemediations(details: IncidentDetails, sendLogs: boolean): Source[] {
+  const { decisions, reasoning } = details;
+  const plans = [
+    ...describePlans(details, sendLogs).slice(-maxRecords),
+    ...describeOutputs(details, sendLogs, maxSourceLength),
+  ].map(({ from, text }) => ({ from, message: text }));
   const reviews = decisions.map(({ verdict, at, reason = '' }) => ({
     from: 'decision',
     message: `${verdict} at ${at}. ${reason}`.trim(),
@@ -100,5 +97,5 @@ function describeRemediations(
     from: 'earlier incidents',
     message: `${action} fixed ${cause} in ${successes} of ${uses} uses`,
   }));
-  return [plans, reviews, history].flatMap((records) => records.slice(0, maxRecords));
+  return [...plans, ...reviews.slice(0, maxRecords), ...history.slice(0, maxRecords)];
 }

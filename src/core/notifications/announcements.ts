@@ -40,7 +40,10 @@ export async function deliverAnnouncement(ports: EmailPorts, row: Stored<Announc
   const { value } = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
   const { sent, refused, errors } = await sendEmails(ports, leased.value, value);
   const [error] = errors;
-  if (error !== undefined && (attempts < maxAttempts || (event === 'escalated' && isUnseenEscalation(value)))) {
+  if (
+    error !== undefined &&
+    (attempts < maxAttempts || (['escalated', 'no_action'].includes(event) && isUnseenEscalation(value)))
+  ) {
     await store.write([updateItem(schemas.outbox, leased, { ...leased.value, sent, refused })]);
     await recordDelay(store, leased.value, now, error);
     throw error;

@@ -46,7 +46,7 @@ import { renderDiff } from './diff.ts';
 import { checkDraftedSteps, leaveProtectedSteps } from './guardrails.ts';
 import { adaptToManagers, survivesReconciliation } from './managed-objects.ts';
 import { addsConsumers, listMitigations } from './mitigation.ts';
-import { findOpinion } from './opinions.ts';
+import { applyDecision, findOpinion } from './opinions.ts';
 import { type DraftedCall, recognizeRestore } from './restored-values.ts';
 import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
@@ -120,7 +120,10 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
       refused: `${formatResource(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
     };
 
-  const assembled = leaveProtectedSteps(assemblePlan(options, action, drafted, manager), guardrails);
+  const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
+  const decision = isFromLlm ? { confidence: analysis.confidence, stopgap: call.stopgap } : opinion;
+  const decided = applyDecision(assemblePlan(options, action, drafted, manager), decision);
+  const assembled = leaveProtectedSteps(decided, guardrails);
   const checked = checkPlan(assembled, options);
   if ('refused' in checked) {
     const { is, ...refusal } = checked;
@@ -134,7 +137,6 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   if (!stepCheck.ok) return { refused: stepCheck.message };
 
   const warnings = [...(checked.plan.warnings ?? []), ...(isFromLlm ? warnOfUnlinked(analysis) : [])];
-  const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
   const plan = { ...checked.plan, ...(warnings.length > 0 && { warnings }), ...(opinion && { opinion }) };
   const isUncertain = (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden;
   const widensOnGuess = isUncertain && warnings.some(({ rule }) => rule === 'access');

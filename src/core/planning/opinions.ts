@@ -5,7 +5,7 @@ import {
   type SuggestedAction,
   splitFindings,
 } from '../../contracts/diagnosis/diagnosis.ts';
-import type { ActionCall, Opinion, Target } from '../../contracts/remediation/plan.ts';
+import type { ActionCall, Opinion, Plan, Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 
@@ -49,3 +49,16 @@ export function findOpinion(
 /** Whether a diagnosis already has the answer of an LLM. */
 export const hasLlmFinding = (diagnosis: Diagnosis | undefined): boolean =>
   diagnosis?.findings.some(({ origin }) => origin === 'llm') === true;
+
+/** Below this confidence, a model's finding is a lead, and explains nothing. The prompt has the same scale. */
+const minConfidenceToExplain = 0.5;
+
+/** What an LLM has said about the fix that it chose, whether it wrote that fix or recommended one of the rules. */
+type Decision = Pick<Opinion, 'confidence' | 'stopgap'>;
+
+/** Adds to a plan what an LLM knows and the rules cannot: how it is linked to the failure, and whether the cause remains. */
+export function applyDecision(plan: Plan, { confidence = 0, stopgap }: Decision = {}): Plan {
+  const { weakLink, ...explained } = plan;
+  const isExplained = weakLink === 'time' && confidence >= minConfidenceToExplain;
+  return { ...(isExplained ? explained : plan), ...stopgap };
+}

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { InvestigationState } from '../incidents/llm-state.ts';
+import { concludesNoAction } from '../incidents/no-action.ts';
 import { buildFollowUpRow } from '../incidents/past-incidents.ts';
 import { buildEnding, combine, fromStep, isInvestigatedBy, requireIncident } from '../incidents/transitions.ts';
 import { limitNotifications } from '../incidents/unlocated.ts';
@@ -8,7 +9,10 @@ import { commit } from '../platform/store/commit.ts';
 import { queueReconciliation } from '../platform/store/outbox.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. */
+/**
+ * Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. If there is no
+ * plan because nothing needs doing, the incident says that instead.
+ */
 export const escalateIncident = defineStep({
   id: 'escalate-incident',
   name: 'Escalate incident',
@@ -26,10 +30,11 @@ export const escalateIncident = defineStep({
       const latest = failure ?? [stored.value.reason, ...(isSilent ? [limit?.note] : [])].join(' ');
       const followUp = InvestigationState.safeParse(input.state).data?.followUp;
       const reason = followUp ? `after another investigation: ${latest}` : latest;
+      const needsNoAction = failure === undefined && concludesNoAction(stored.value);
       const ending = await buildEnding(
         store,
         stored,
-        { status: 'escalated', reason, note: limit?.note, isSilent },
+        { status: 'escalated', reason, note: limit?.note, isSilent, needsNoAction },
         fromStep('escalate-incident', now),
       );
       const writes = [buildFollowUpRow('summarize', stored.value, now), ...(limit?.writes ?? [])];

@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import { isReadPlan } from '../../contracts/remediation/step.ts';
 import { type Continuation, type ExecutionEnd, executeNextStep } from '../execution/run-steps.ts';
 import { buildInterruption, findStepLapse } from '../incidents/interruptions.ts';
 import {
@@ -16,7 +17,8 @@ import { getProposalFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
 import { defineStep } from './step.ts';
 
-type Output = Continuation | { verdict: ExecutionEnd['verdict'] | 'confirm' };
+/** `read` means that the plan has only read something, so that there is nothing to verify. */
+type Output = Continuation | { verdict: ExecutionEnd['verdict'] | 'confirm' | 'read' };
 
 /** Advances the plan by one step. The workflow repeats this until the execution ends or needs a human. */
 export const executePlan = defineStep({
@@ -58,11 +60,13 @@ export const executePlan = defineStep({
 });
 
 async function buildEnding(store: Store, input: RemediationInput, end: ExecutionEnd): Promise<ChangeSet<Output>> {
-  const { verdict, message } = end;
+  const { message } = end;
   const context = await loadRemediationContext(store, input);
   const proposal = context.proposal.value;
+  const verdict = end.verdict === 'done' && isReadPlan(proposal.plan) ? 'read' : end.verdict;
   const updates: Record<typeof verdict, [Proposal['status'], Partial<Remediation>]> = {
     done: ['executed', { status: 'verifying', reason: 'executed; verifying recovery' }],
+    read: ['executed', { outcome: 'read', reason: 'the read that the LLM asked for was run' }],
     partial: ['executed', { reason: `partially executed: ${message}` }],
     refused: [proposal.status, { outcome: 'refused', reason: `${message}; nothing was changed` }],
     // The workflow proposes the plan again.

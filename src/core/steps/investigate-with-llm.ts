@@ -10,8 +10,8 @@ import { StepInput } from '../incidents/workflow-state.ts';
 import { findBudgetFailure, type LlmPorts } from '../llm/client.ts';
 import { investigate } from '../llm/investigation/agent.ts';
 import { loadSubject, openReadContext } from '../llm/investigation/reads/open.ts';
-import { hashSituation, selectConversation } from '../llm/investigation/situation.ts';
-import { loadInvestigation } from '../llm/investigation/store.ts';
+import { describeSituation, hashSituation, isAnsweredBy, selectConversation } from '../llm/investigation/situation.ts';
+import { listInvestigations } from '../llm/investigation/store.ts';
 import { maxWaits } from '../llm/investigation/throttling.ts';
 import { takeTurn } from '../llm/investigation/turns.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -37,7 +37,7 @@ const maxCalls = maxWaits + 60;
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.default({}) });
 type Input = z.infer<typeof Input>;
 
-/** Asks the model for its decision, unless it has answered in the same situation. It writes only to the LLM partitions. */
+/** Asks the model for its decision, unless an earlier answer still fits. It writes only to the LLM partitions. */
 export const investigateWithLlm = defineStep({
   id: 'investigate-with-llm',
   name: 'Investigate with LLM',
@@ -56,14 +56,16 @@ export const investigateWithLlm = defineStep({
     const { refusals = [], isCorrection = false } = state.llmFeedback ?? {};
     const paused = state.llmInvestigation?.result?.situation;
     const more = [stored.restartedAt ?? '', ...(isCorrection ? refusals : [])];
+    const present = describeSituation(await loadSubject(ports, stored, evidence), background, more);
     // An alert that joins during a pause must not start the conversation again.
-    const situation = paused ?? hashSituation(await loadSubject(ports, stored, evidence), background, more);
+    const situation = paused ?? hashSituation(present);
     // A failure is the result of this execution only, so that the next one asks again.
     const message = deriveId(situation, execution);
-    for (const answer of [situation, message]) {
-      const earlier = await loadInvestigation(store, tenant, incident, answer);
-      if (earlier !== undefined) return { status: earlier.status, answer, clusterState };
-    }
+    const results = await listInvestigations(store, tenant, incident);
+    const earlier =
+      results.find(({ answer }) => answer === situation || answer === message) ??
+      results.find(({ result }) => isAnsweredBy(present, result));
+    if (earlier !== undefined) return { status: earlier.result.status, answer: earlier.answer, clusterState };
     const answerInTurn = async () => {
       const context = await openReadContext(ports, stored, evidence);
       const { conversation, isContinued } = await selectConversation(ports, input, message);
@@ -93,8 +95,10 @@ export const investigateWithLlm = defineStep({
         waitSeconds: Math.max(1, result.retryAfterSeconds),
       };
     const answer = result.failure === undefined ? situation : message;
+    // The model has not seen an alert that joined during a pause.
+    const record = answer === hashSituation(present) ? { ...result, situation: present } : result;
     // If a concurrent attempt finished first, its result stays.
-    await store.write([createItem(schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, answer), result)]);
+    await store.write([createItem(schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, answer), record)]);
     return { status: result.status, answer, clusterState };
   },
 });

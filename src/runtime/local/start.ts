@@ -262,7 +262,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       onLogEntry: async ({ item }) => {
         if (options.isQuiet) return;
         const entry = AuditEntry.parse(item.body);
-        const isEnding = entry.event === 'incident_closed' || entry.event === 'incident_escalated';
+        const isEnding = ['incident_closed', 'incident_escalated', 'incident_needs_no_action'].includes(entry.event);
         const incident = isEnding
           ? await loadItem(ports.store, schemas.incident, keys.incident(entry.tenant, entry.incident))
           : undefined;

@@ -90,12 +90,13 @@ export function formatEvent(
     case 'rolled_back':
       return formatLine(`rolled back: ${Array.isArray(detail.message) ? detail.message.join('; ') : ''}`);
     case 'incident_closed':
+    case 'incident_needs_no_action':
     case 'incident_escalated':
       return [
         formatLine(
           entry.event === 'incident_closed'
             ? `the incident is ${detail.status}`
-            : `ESCALATED: ${overview?.title ?? detail.reason}`,
+            : `${entry.event === 'incident_escalated' ? 'ESCALATED' : 'no action needed'}: ${overview?.title ?? detail.reason}`,
         ),
         ...(overview ? listOverviewSections(overview) : []).flatMap(({ label, lines }) =>
           lines.map((line, index) => {

@@ -14,6 +14,7 @@ import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
+import { keepFirst } from '../../platform/common/keep-first.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
@@ -112,6 +113,8 @@ export interface RequestableCall {
   title: string;
   record: FindingRecord;
   call: SourcedCall;
+  /** Set if it removes the cause that an LLM's stopgap leaves in place. */
+  isLastingFix?: true;
 }
 
 const identifyCall = ({ id, target, params }: ActionCall, object: Target): string =>
@@ -135,17 +138,28 @@ export function listRequestableCalls(records: ControlRecords): RequestableCall[]
     ),
     ...(isMitigated ? [] : onRequest),
   ];
+  const calls = splitFindings(incident.diagnosis?.findings).flatMap((finding) =>
+    findings
+      .filter((record) => isRecordOf(record, finding))
+      .flatMap((record) => [
+        ...listLastingFix(record),
+        ...listCalls(record).flatMap((call) => {
+          const id = identifyCall(call, finding.object);
+          const shown = finding.actions.find((action) => identifyCall(action, finding.object) === id);
+          return shown ? { id, title: shown.message ?? call.id, record, call } : [];
+        }),
+      ]),
+  );
   const planned = listPlannedCalls(records);
-  const calls = new Map<string, RequestableCall>();
-  for (const finding of splitFindings(incident.diagnosis?.findings))
-    for (const record of findings.filter((item) => isRecordOf(item, finding)))
-      for (const call of listCalls(record)) {
-        const id = identifyCall(call, finding.object);
-        const shown = finding.actions.find((action) => identifyCall(action, finding.object) === id);
-        if (shown && !planned.includes(id) && !calls.has(id))
-          calls.set(id, { id, title: shown.message ?? call.id, record, call });
-      }
-  return [...calls.values()];
+  return keepFirst(calls, ({ id }) => id).filter(({ id }) => !planned.includes(id));
+}
+
+function listLastingFix(record: FindingRecord): RequestableCall[] {
+  if (record.lastingFix === undefined) return [];
+  const { title, call, analysis } = record.lastingFix;
+  return [
+    { id: identifyCall(call, analysis.object), title, record: { ...record, analysis }, call, isLastingFix: true },
+  ];
 }
 
 /** Lists the IDs of the calls whose plans are pending or in effect. */

@@ -12,7 +12,7 @@ import {
   type Proposal,
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
-import { isRestartPlan } from '../../../contracts/remediation/step.ts';
+import { isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
@@ -111,6 +111,7 @@ function describeRun(attempt: Attempt): Sentences {
   const completed = forward.filter(hasSucceeded);
   const isComplete = completed.length === plan.steps.length;
   const at = (isComplete ? forward.at(-1)?.completedAt : forward[0]?.startedAt) ?? proposal.createdAt;
+  if (isReadPlan(plan) && isComplete) return [`Ran ${name} for the LLM, at ${formatUtcMinute(at)}.`];
   const runners = describeRunners(plan, operations);
   const origin = [describeApprovers(attempt), runners, `at ${formatUtcMinute(at)}`].filter(Boolean).join(', ');
   const progress =

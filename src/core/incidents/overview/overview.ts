@@ -18,6 +18,7 @@ import { describeAttempts } from './attempts.ts';
 import { excerpt, listsChangesOnly } from './cause.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
+import { explainIdleResource } from './no-action.ts';
 import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { explainFinding, formatSubject } from './problem.ts';
@@ -30,7 +31,7 @@ const maxOthers = 3;
 export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { incident, proposals, reasoning, draft } = facts;
   const { state, label, awaitsUserSteps, text, commands = [] } = describeProgress(facts);
-  const isEscalated = incident.status === 'escalated';
+  const isEscalated = incident.status === 'escalated' && !incident.needsNoAction;
   const isOver = isEscalated || incident.status === 'closed';
   const { headline, seen, ...explained } = explainIncident(facts);
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : explained.cause;
@@ -91,6 +92,8 @@ function explainIncident(facts: OverviewFacts): Explanation {
     return { cause: { ...cause, also: also.map(formatFindingTitle) }, seen };
   }
   const plans = listCurrentPlans(facts);
+  if (diagnosis?.idle && plans.length === 0)
+    return { cause: { ...explainIdleResource(diagnosis.idle), also: [] }, seen: [] };
   const hasHeadline = status === 'escalated' && plans.length === 0;
   const screen = { shown: [], subject: findSubject(incident), canQuote, hasHeadline };
   const seen = describeObservations({ findings: [], observations, starting: diagnosis?.starting }, screen);

@@ -9,6 +9,7 @@ import { formatFindingTitle, type ProblemSummary } from '../../../contracts/inci
 import { getShownRisk } from '../../../contracts/remediation/description.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { type CauseContext, describeCause, listShownEvidence } from './cause.ts';
+import { describeNoAction, explainIdleResource, idleAdvice } from './no-action.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { describeLackOfFix, listRemedies } from './remedies.ts';
 
@@ -64,7 +65,9 @@ export function summarizeDiagnosis(diagnosis: Diagnosis, context: DiagnosisConte
   });
   const others = { ...diagnosis, findings: [], observations: byFinding.get(undefined) };
   const screen = { shown: [], subject: undefined, canQuote: true, hasHeadline: hasAlerts };
-  return { problems, ...describeObservations(others, screen) };
+  if (diagnosis.idle === undefined) return { problems, ...describeObservations(others, screen) };
+  const { why, evidence } = explainIdleResource(diagnosis.idle);
+  return { problems, headline: `${why} ${idleAdvice}`, seen: evidence.map(({ caption }) => caption) };
 }
 
 function findOwner({ resource }: Observation, findings: readonly Finding[]): Finding | undefined {
@@ -88,6 +91,7 @@ function describeNextStep(finding: Finding, findings: readonly Finding[], { plan
   const isOwn = ({ rank }: { rank: number }) => rank === finding.rank;
   const plans = planning?.plans.filter(isOwn) ?? [];
   if (plans.length > 0) return plans.map(({ plan }) => `Review ${namePlan(plan)}.`).join(' ');
+  if (finding.needsNoAction) return describeNoAction(finding);
   const fix = findExecutableFix(finding);
   if (fix && planning === undefined) return describeFix(fix, finding, findings);
   if (fix && planning?.plans.length && !planning.unplanned.some(isOwn))

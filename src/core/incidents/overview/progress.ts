@@ -2,7 +2,7 @@ import type { ApprovalRequestView } from '../../../contracts/api/incidents.ts';
 import { capitalize, toSentence } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import { getUserTask, userStepHeadings } from '../../../contracts/decision/request.ts';
-import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
+import { getStatusName, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
@@ -12,9 +12,10 @@ import { haveSymptomsPersisted } from '../../../contracts/remediation/verificati
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { isTemporary } from '../../planning/mitigation.ts';
-import { listControls } from '../controls/list.ts';
+import { listControls, listRequestableCalls } from '../controls/list.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
+import { describeNoAction, idleAdvice } from './no-action.ts';
 import { namePlan } from './problem.ts';
 
 /** Where an incident stands, and what a user should do about it. */
@@ -48,7 +49,7 @@ function describeState(facts: OverviewFacts): Progress {
     case 'closed':
       return describeClosed(facts);
     case 'escalated':
-      return describeHandover(facts);
+      return facts.incident.needsNoAction ? describeLeftAlone(facts) : describeHandover(facts);
     default:
       return describeActive(facts);
   }
@@ -159,6 +160,20 @@ function describeRunning({ operations, approvalRequests }: OverviewFacts, { prop
     : { state: 'running', label: 'Applying the fix', text: 'Wait while Mendgate applies the fix.' };
 }
 
+/** A user who disagrees can still have the plan of the rules. */
+function describeLeftAlone(facts: OverviewFacts): Progress {
+  const { id, diagnosis } = facts.incident;
+  const [finding] = diagnosis?.findings ?? [];
+  const [option] = listRequestableCalls(facts);
+  const advice = finding ? describeNoAction(finding) : idleAdvice;
+  return {
+    state: 'no_action',
+    label: capitalize(incidentLabels.no_action.name),
+    text: option ? `${advice} If you disagree, ask for the plan "${option.title}".` : advice,
+    commands: option ? [formatCommand('mendgate incidents plan', id, option.id)] : [],
+  };
+}
+
 function describeClosed(facts: OverviewFacts): Progress {
   const { mergedInto, closedAs } = facts.incident;
   if (mergedInto !== undefined) {
@@ -209,16 +224,22 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
       facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
   );
   const needless = unproven.filter((plan) => !isRestartPlan(plan));
-  const cause = fixes.findLast(({ remainingCause }) => remainingCause)?.remainingCause;
+  const { remainingCause: cause, lastingFix } = fixes.findLast(({ remainingCause }) => remainingCause) ?? {};
+  const lastingPlan = listRequestableCalls(facts).find(({ isLastingFix }) => isLastingFix);
   const advice = [
     hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
-    cause && `Fix the cause, or the problem can return: ${cause}.`,
+    lastingFix
+      ? `The fix was a stopgap, and the cause remains. Lasting fix, according to the LLM: ${toSentence(lastingFix)}`
+      : cause && `Fix the cause, or the problem can return: ${cause}.`,
     // A mitigation does not belong in the manifests. The fix for its cause does.
     describeSourceChange(fixes.filter(({ remainingCause }) => remainingCause === undefined)),
     temporary.length > 0 && `Undo ${quoteTitles(temporary)} when you no longer need the change.`,
     needless.length > 0 && `Consider undoing ${quoteTitles(needless)}, because nothing shows that the change helped.`,
   ].filter(Boolean);
-  const commands = temporary.map(({ id }) => formatCommand('mendgate incidents undo', facts.incident.id, id));
+  const commands = [
+    ...(lastingPlan ? [formatCommand('mendgate incidents plan', facts.incident.id, lastingPlan.id)] : []),
+    ...temporary.map(({ id }) => formatCommand('mendgate incidents undo', facts.incident.id, id)),
+  ];
   return { text: advice.slice(0, 2).join(' ') || 'No action is needed.', commands };
 }
 

@@ -42,6 +42,7 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   flapping_detected: 'Alert is flapping',
   investigation_restarted: 'Investigation restarted',
   incident_escalated: 'Escalated',
+  incident_needs_no_action: 'No action needed',
   incident_reopened: 'Reopened',
   incident_closed: 'Closed',
 };

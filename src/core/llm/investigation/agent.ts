@@ -27,7 +27,8 @@ export interface InvestigationRequest
 
 const requests = {
   opening: 'Investigate this incident.',
-  situation: 'The incident is not over. These observations replace the earlier ones. Investigate what is wrong now.',
+  situation:
+    'These observations replace the earlier ones, and each `earlier plan` says what became of a plan. Keep what they still support, read only what is new, and answer for the present state.',
   refusal: 'Your plan was refused. Answer again with another plan, or with none. There is no further attempt.',
 };
 

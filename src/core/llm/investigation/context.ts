@@ -18,7 +18,7 @@ import { formatWithResource } from '../../../contracts/diagnosis/observation.ts'
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
-import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
+import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { addsText } from '../../diagnosis/changes/added-text.ts';
 import { hasEffect } from '../../diagnosis/changes/field-weight.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
@@ -34,6 +34,7 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
 import { maskJson, maskPersonalData, maskText } from '../../platform/common/masking.ts';
 import { describeCandidates } from '../fixes/candidates.ts';
+import { describeOutputs, describePlans, type PlanHistory } from '../plan-history.ts';
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
 import { describeAddresses } from './reads/addresses.ts';
 import { describeAwsEvidence } from './reads/aws/resources.ts';
@@ -44,7 +45,6 @@ import { isInReadScope, isResourceInScope, listScopeNamespaces, type ReadScope }
 import { MetricType, renderSignals } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
 import { joinLines, renderEvents, renderPods, renderReplicas } from './render.ts';
-import { describeSpentFixes } from './spent-fixes.ts';
 import { describeUserFixes } from './user-fixes.ts';
 
 /** What an incident adds to the cluster evidence. The CLI has only the alerts. */
@@ -54,13 +54,14 @@ export interface Background {
   /** What a user thinks is the cause. */
   hint?: string | undefined;
   userFixes?: readonly RecalledFix[];
-  spentFixes?: readonly SpentFix[];
+  plans?: PlanHistory;
   knowledge?: Pick<Reasoning, 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
 }
 
 /** The size limit of the overview in characters, about 8,000 tokens. The tools return more. */
 const maxOverviewLength = 24_000;
 const passageLength = 1000;
+const outputLength = 6000;
 
 /**
  * Collects what an engineer would look at first, so that most incidents need few further reads. The symptoms come first.
@@ -74,6 +75,7 @@ export async function collectInitialObservations(context: ToolContext, backgroun
     describeScope(context),
     ...describeAlerts(background),
     ...toOverview('context', "a user's hint", background.hint ? [background.hint] : [], 600),
+    ...describeHistory(background, sendLogs),
     ...(background.alertQueries ?? []).flatMap((query) => describeAlertQuery(query, clusterState.at)),
     ...(await describeMcpServers(context)),
   ];
@@ -84,7 +86,6 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   const knowledge = [
     ...describeUserFixes(background.userFixes ?? [], sendLogs),
     ...describeKnowledge(background, sendLogs),
-    ...describeSpentFixes(background.spentFixes ?? [], sendLogs),
   ];
   const inAws = describeAwsEvidence(context);
   if (!hasCluster(clusterState)) return [...opening, ...findings, ...inAws, ...knowledge].map(mask);
@@ -148,6 +149,15 @@ const describeAlerts = ({ alerts = [] }: Background): ToolResult[] =>
     1500,
   );
 
+/** What a command printed is evidence as a log is, so a finding can rest on it. */
+function describeHistory({ plans }: Background, sendLogs: boolean): ToolResult[] {
+  if (plans === undefined) return [];
+  return [
+    ...describePlans(plans, sendLogs).map((plan): ToolResult => ({ type: 'context', ...plan })),
+    ...describeOutputs(plans, sendLogs, outputLength).map((output): ToolResult => ({ type: 'cluster', ...output })),
+  ];
+}
+
 const describeDatabases = (cluster: ClusterState, scope: ReadScope): ToolResult[] =>
   (cluster.databases ?? [])
     .filter(({ service }) => service === undefined || isInReadScope(scope, service.namespace))
@@ -181,7 +191,8 @@ function describeSignals({ reads, at }: ClusterStateRecord): ToolResult[] {
 }
 
 /** Rules follow more namespaces than the model may, so their findings and evidence are limited too. */
-function describeDiagnosis({ findings, observations = [], evidenceGaps }: Diagnosis, scope: ReadScope): ToolResult[] {
+function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): ToolResult[] {
+  const { findings, observations = [], evidenceGaps, idle } = diagnosis;
   const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
   const renderEvidence = (evidence: readonly CitedLine[]) =>
@@ -195,6 +206,7 @@ function describeDiagnosis({ findings, observations = [], evidenceGaps }: Diagno
         ]
       : [`A dependency that cannot be read has a finding: ${cause.id}`],
   );
+  if (idle) lines.push(`${toTargetKey(idle.object)} seems to be healthy and idle`, ...renderEvidence([idle.evidence]));
   const seen = observations.filter((item) => isVisible(item) && isResourceInScope(scope, item.resource));
   // Users see the label of a result above a quote from it, so a hint for the model belongs in the text.
   const ranked = seen.length > 0 ? ['What was seen, most important first:', ...seen.map(formatWithResource)] : [];

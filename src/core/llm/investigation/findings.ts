@@ -44,7 +44,7 @@ export function applyInvestigation(
     toOpinion(findCandidate(fix, rule, subject)?.id, accepted, problems),
   );
   const findings = mergeFindings(isAdvice ? [...diagnosis.findings, own] : [own, ...judged]);
-  const { analysis, affected } = accepted;
+  const { analysis, affected, lastingFix } = accepted;
   const onRequest = own.actions.filter((action) => action.onRequest).flatMap(toCalls);
   return {
     diagnosis: { ...omitAnswered(diagnosis, own), healthy: false, findings },
@@ -53,6 +53,7 @@ export function applyInvestigation(
       analysis,
       actions: filterPlannable(own.actions),
       ...(onRequest.length > 0 && { onRequest }),
+      ...(lastingFix && { lastingFix }),
       ...(affected.length > 0 && { affected }),
     },
     notes,
@@ -84,15 +85,17 @@ function toOpinion(
   problems: readonly string[],
 ): Opinion | undefined {
   if (candidate === undefined) return undefined;
-  const { recommended, objections, analysis } = accepted;
-  if (candidate === recommended) return { verdict: 'recommended', reason: analysis.cause.title };
+  const { recommended, objections, analysis, stopgap } = accepted;
+  const { cause, confidence } = analysis;
+  if (candidate === recommended)
+    return { verdict: 'recommended', reason: cause.title, confidence, ...(stopgap && { stopgap }) };
   const reason = objections.get(candidate);
   if (reason !== undefined) return { verdict: 'opposed', reason };
   return problems.length > 0 ? { verdict: 'missing', reason: problems.join(' ') } : undefined;
 }
 
 function toFinding(accepted: AcceptedFinding, { findings: rules }: Diagnosis, isAdvice: boolean): Finding {
-  const { analysis, action, affected, advice, ruledOut } = accepted;
+  const { analysis, action, affected, advice, ruledOut, needsNoAction } = accepted;
   const known = rules.find(({ object }) => isSameTarget(object, analysis.object))?.affected ?? [];
   const evidenceCount = rules.flatMap(({ evidence }) => evidence).length;
   const toAdvice = ({ inputs: _inputs, ...fix }: SuggestedAction): SuggestedAction =>
@@ -110,14 +113,15 @@ function toFinding(accepted: AcceptedFinding, { findings: rules }: Diagnosis, is
     ],
     actions: action === undefined ? [] : [isAdvice ? toAdvice(action) : action],
     ...(advice && { advice }),
+    ...(needsNoAction && !isAdvice && { needsNoAction }),
     ...(ruledOut.length > 0 && { ruledOut }),
   };
 }
 
-/** Removes the remarks that a workload is still starting or has no known cause, if it now has a finding. */
+/** Removes the remarks that a workload is still starting, is idle or has no known cause, if it now has a finding. */
 function omitAnswered(diagnosis: Diagnosis, { object, affected }: Finding): Diagnosis {
   const targets = [object, ...affected];
-  const { evidenceGaps, starting, ...rest } = diagnosis;
+  const { evidenceGaps, starting, idle: _explained, ...rest } = diagnosis;
   const stillStarting = starting?.filter(({ object }) => !targets.some((target) => isSameTarget(target, object))) ?? [];
   return {
     ...rest,

@@ -2,14 +2,18 @@ import { copyAsJson } from '../../../contracts/common/json.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { addPeriod, normalizeLine } from '../../../contracts/common/text.ts';
 import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { formatObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
+import type { Stopgap } from '../../../contracts/remediation/plan.ts';
+import { findAction } from '../../actions/registry.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { findPodFailure, llmAnalyzer } from '../../diagnosis/llm-precondition.ts';
 import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { findStages } from '../../evidence/cluster/workloads/stages.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
+import { toCalls } from '../../planning/suggestions.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { checkMessage, refusedCommand } from '../commands.ts';
 import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
@@ -33,6 +37,11 @@ export interface AcceptedFinding {
   affected: Resource[];
   ruledOut: string[];
   advice?: string;
+  /** Set if its plan, or the candidate that it recommends, leaves the cause in place. */
+  stopgap?: Stopgap;
+  /** The steps that remove the cause after a stopgap, if they passed the check. */
+  lastingFix?: FindingRecord['lastingFix'];
+  needsNoAction?: true;
 }
 
 /** A model's own estimate is not calibrated, so it is never reported as higher than this. */
@@ -57,36 +66,50 @@ export function validateFinding(
     return { problems: [cleanProblem(`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`)] };
 
   const stated = toAnalysis(finding, ref, observations, subject);
-  const objections = new Map(finding.objections.map(({ candidate, reason }) => [candidate, sanitizeReply(reason)]));
-  const { candidate, fix, ...decision } = checkDecision(finding, stated, subject);
-  const problems = decision.problems.map(cleanProblem);
+  const objections = listObjections(finding, subject);
+  const { candidate, fix, ...decision } = checkDecision(finding, objections, stated, subject);
+  const { problem: lastingProblem, ...lasting } = candidate || fix ? checkLastingFix(finding, stated, subject) : {};
+  const problems = [...decision.problems, ...(lastingProblem ? [lastingProblem] : [])].map(cleanProblem);
   const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
   // Verification checks the target of a plan, which need not be the object of its finding.
   const target = fix?.action.target ?? ref;
   const accepted = {
     analysis: addFacts(stated, fix, workloads, getSurroundings(subject).cluster),
-    ...(fix && { action: fix.action }),
+    ...(fix && { action: { ...fix.action, ...(lasting.stopgap && { stopgap: lasting.stopgap }) } }),
+    ...lasting,
+    ...(finding.needsNoAction && decision.problems.length === 0 && { needsNoAction: true as const }),
     ...(candidate && { recommended: candidate }),
     objections,
     affected: workloads.filter((workload) => [ref, target].some((item) => toTargetKey(item) !== toTargetKey(workload))),
     ruledOut: finding.ruledOut.map(sanitizeReply),
   };
   // The advice probably describes the rejected plan, and must not ask a user to do it instead.
-  if (!finding.advice || (finding.plan.length > 0 && problems.length > 0)) return { accepted, problems };
+  if (!finding.advice || (finding.plan.length > 0 && decision.problems.length > 0)) return { accepted, problems };
   // Without a plan, the command that was removed from the advice may be the fix.
   if (finding.plan.length === 0 && finding.advice.includes(refusedCommand))
     problems.push("A command was removed from the LLM's advice, because a command can only be a step of its plan.");
   return { accepted: { ...accepted, advice: sanitizeReply(finding.advice) }, problems };
 }
 
+/** To say that nothing needs doing is to oppose every fix of the rules. */
+function listObjections({ objections, needsNoAction, title }: ProposedFinding, subject: InvestigationSubject) {
+  const implied = needsNoAction ? listCandidates(subject).map(({ id }) => ({ candidate: id, reason: title })) : [];
+  return new Map([...implied, ...objections].map(({ candidate, reason }) => [candidate, sanitizeReply(reason)]));
+}
+
 /** Checks which plan a finding recommends. To recommend none, it must oppose every plan that the rules propose. */
 function checkDecision(
-  { plan, objections }: ProposedFinding,
+  { plan, needsNoAction, lastingFix, advice }: ProposedFinding,
+  objections: ReadonlyMap<string, string>,
   analysis: AnalysisResult,
   subject: InvestigationSubject,
 ): { candidate?: string; fix?: AcceptedFix; problems: string[] } {
-  const isOpposed = (id: string) => objections.some(({ candidate }) => candidate === id);
+  const isOpposed = (id: string) => objections.has(id);
   const reject = (reason: string) => ({ problems: [`The LLM's plan was rejected: ${addPeriod(reason)}`] });
+  if (needsNoAction && (plan.length > 0 || lastingFix)) return reject('it also says that nothing needs doing');
+  if (needsNoAction && !advice)
+    return { problems: ['The LLM says that nothing needs doing, but gives no advice on what would end the alert.'] };
+  if (lastingFix && plan.length === 0) return reject('it names a lasting fix, but no stopgap that comes before it');
   if (plan.length === 0) {
     const open = listCandidates(subject).filter(({ id, isProposed }) => isProposed && !isOpposed(id));
     const ids = open.map(({ id }) => id).join(', ');
@@ -100,6 +123,30 @@ function checkDecision(
   if (candidate !== undefined) return { candidate: candidate.id, problems: [] };
   const fix = checkFix(plan, analysis, subject);
   return 'refused' in fix ? reject(fix.refused) : { fix, problems: [] };
+}
+
+/** Checks what a finding says about the cause that its plan leaves. Its words stand even if its steps are refused. */
+function checkLastingFix(
+  { lastingFix }: ProposedFinding,
+  stated: AnalysisResult,
+  subject: InvestigationSubject,
+): Pick<AcceptedFinding, 'stopgap' | 'lastingFix'> & { problem?: string } {
+  if (lastingFix === undefined) return {};
+  const remainingCause = stated.cause.title.replace(/\.$/, '');
+  const stopgap = { remainingCause, lastingFix: sanitizeReply(lastingFix.advice) };
+  if (lastingFix.plan.length === 0) return { stopgap };
+  const reject = (reason: string) => ({
+    stopgap,
+    problem: `The steps of the LLM's lasting fix were rejected: ${addPeriod(reason)}`,
+  });
+  const fix = checkFix(lastingFix.plan, stated, subject);
+  if ('refused' in fix) return reject(fix.refused);
+  const [call] = toCalls(fix.action);
+  // A plan that a user asks for is built from its stored call alone.
+  if (call === undefined || !fix.action.executable || findAction(call.id) === undefined)
+    return reject('they cannot be a runbook, or ask for a value');
+  const analysis = addFacts(stated, fix, [], getSurroundings(subject).cluster);
+  return { stopgap, lastingFix: { title: fix.action.message ?? call.id, call, analysis } };
 }
 
 function checkObject(

@@ -153,7 +153,7 @@ async function sendNext(ports: DeliveryPorts, channel: Channel, ref: ThreadRef):
   const result = await attempt(ports, channel, thread, await buildMessage(ports, snapshot, notification));
   if (result.is === 'failed') {
     const attempts = thread.attempts + 1;
-    const isUnseen = notification.event === 'escalated' && isUnseenEscalation(snapshot.incident);
+    const isUnseen = ['escalated', 'no_action'].includes(notification.event) && isUnseenEscalation(snapshot.incident);
     if (result.isRejected ? attempts < maxRejections : attempts < maxAttempts || isUnseen) {
       await scheduleRetry(ports, ref, attempts);
       return false;

@@ -75,6 +75,7 @@ export function summarizeIncident({ incident, waits }: IncidentSnapshot): NonNul
     location: sanitize(location.filter(Boolean).join('/')),
     status: incident.status,
     ...(getStatusName(incident) === 'mitigated' && { isMitigated: true }),
+    ...(getStatusName(incident) === 'no_action' && { needsNoAction: true }),
     isAcknowledged: incident.acknowledged !== undefined,
     needsDecision: waits.length > 0,
     ...(incident.mergedInto !== undefined && { mergedInto: incident.mergedInto }),

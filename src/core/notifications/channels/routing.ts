@@ -23,6 +23,7 @@ const followUpEvents: readonly Notification['event'][] = [
   'approval_escalated',
   'policy_overridden',
   'rolled_back',
+  'no_action',
   'recovered',
   'closed',
 ];

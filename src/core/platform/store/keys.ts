@@ -160,7 +160,7 @@ export const keys = {
   scanUsage: (tenant: string, incident: string) => buildKey(`${tenant}#SCAN#${incident}`, 'USAGE'),
   llmIncidentUsage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'USAGE'),
   llmInvestigation: (tenant: string, incident: string, answerId: string) =>
-    buildKey(llmPartition(tenant, incident), `INVESTIGATION#${answerId}`),
+    buildKey(llmPartition(tenant, incident), `${prefixes.llmInvestigation}${answerId}`),
   llmDayUsage: (tenant: string, day: string) => buildKey(llmBudgetPartition(tenant, day), 'USAGE'),
   /** An incident's share of a day's usage. */
   llmShare: (tenant: string, day: string, incident: string) =>
@@ -218,6 +218,7 @@ export const prefixes = {
   retentionDeferral: 'DEFERRAL#',
   notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
   llmCall: 'CALL#',
+  llmInvestigation: 'INVESTIGATION#',
   llmConversations: 'CONVERSATION#',
   llmConversation: (conversation: string): string => `CONVERSATION#${encodeURIComponent(conversation)}#`,
   llmShare: 'SHARE#',

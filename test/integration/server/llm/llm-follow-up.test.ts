@@ -1,175 +1,32 @@
 // @module-tag slow
 // When the model runs, what it is told, and what becomes of its decision.
 
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { buildAppTemplate, type Scenario } from '../../../../src/adapters/demo/scenarios.ts';
-import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
-import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
-import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
-import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { requireIncident } from '../../../../src/core/incidents/transitions.ts';
 import { passTurn, takeTurn } from '../../../../src/core/llm/investigation/turns.ts';
-import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
-import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
-import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
+import { type AgentInput, findCandidate, patchStep } from '../../../support/llm/agent-script.ts';
 import {
-  type AgentInput,
-  answerWith,
-  buildFinding,
-  candidateStep,
-  findCandidate,
-  hideCause,
-  patchStep,
-  readAgentInput,
-  scriptAgent,
-} from '../../../support/llm/agent-script.ts';
-import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
-import { listNotices } from '../../../support/notices.ts';
+  formatNotices,
+  type ModelOptions,
+  recommend,
+  setMemory,
+  startWithModel,
+} from '../../../support/llm/model-server.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
-import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { expectProblem } from '../../../support/server/http.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';
-import {
-  findEndedIncident,
-  findPendingApproval,
-  type TestUserName,
-  tenant,
-  tokenFor,
-} from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, tenant, tokenFor } from '../../../support/server/test-server.ts';
 
-const setMemory = (memoryLimit: string): Partial<ProposedFinding> => ({
-  plan: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit } }],
-});
-
-const recommend = (input: AgentInput) => ({ plan: [candidateStep(findCandidate(input))] });
 const objection = 'Finance allows no more than that.';
 const oppose = (input: AgentInput) => ({
   plan: [],
   objections: ['128Mi', '256Mi'].map((size) => ({ candidate: findCandidate(input, size), reason: objection })),
 });
 
-interface Options {
-  /** The model's answers, in order. The last one is repeated. Without any, its requests are denied. */
-  answers: (Partial<ProposedFinding> | ((input: AgentInput) => Partial<ProposedFinding>))[];
-  scenario?: Scenario;
-  /** Whether the rules can see that cart is OOMKilled. */
-  isKnown?: boolean;
-  /** Returns why the API server refuses a patch. */
-  refuse?: (patch: string) => string | false;
-  configure?: (config: DefaultConfig) => void;
-  /** How many reads the model makes first. Each takes 90 seconds. */
-  slowReads?: number;
-  /** The number of the answer during which another alert joins the incident. */
-  staleAt?: number;
-}
-
-async function markStale(server: HttpTestServer): Promise<void> {
-  const { store } = server.ports;
-  const stored = await requireIncident(store, { tenant, incident: (await server.incident()).id });
-  await store.write([updateItem(schemas.incident, stored, { ...stored.value, dirty: true })]);
-}
-
-async function start({
-  answers,
-  scenario,
-  isKnown = false,
-  refuse = () => false,
-  configure,
-  slowReads = 0,
-  staleAt,
-}: Options) {
-  let answerCount = 0;
-  const reads = Array.from({ length: slowReads }, (_, index) => () => {
-    server.advance(90);
-    return { tool: 'events', filter: `reason ${index}` };
-  });
-  const script = scriptAgent(reads, (input) => {
-    const answer = answers[Math.min(answerCount++, answers.length - 1)];
-    if (answer === undefined) return { status: 403 };
-    const overrides = typeof answer === 'function' ? answer(input) : answer;
-    const observations = input.observations.filter(({ type }) => type === 'cluster');
-    return answerWith(buildFinding({ observations }, overrides, isKnown ? 'OOMKilled' : undefined));
-  });
-  const model = await startScriptedServer(async (request) => {
-    if (answerCount + 1 === staleAt) await markStale(server);
-    return script(request);
-  });
-  onTestFinished(model.close);
-  const admit = (cluster: Cluster): Cluster => ({
-    ...cluster,
-    async patch(ref, operations, options) {
-      const refusal = refuse(JSON.stringify(operations));
-      if (refusal) throw new MendgateError('Forbidden', refusal, 'Nothing was changed.');
-      return cluster.patch(ref, operations, options);
-    },
-  });
-  const server: HttpTestServer = await startTestServer({
-    ...(scenario && { scenario }),
-    config(defaults) {
-      const config = structuredClone(defaults);
-      for (const task of ['triage', 'summary', 'reflection'] as const) config.llm.tasks[task].enabled = false;
-      configure?.(config);
-      return config;
-    },
-    wrapPorts: (ports) => ({
-      ...ports,
-      llm: createLocalLlm(model.env),
-      clusters: {
-        async open(...args) {
-          // Steps of two passes are told apart by their start times.
-          if (staleAt !== undefined) server.advance(1);
-          const cluster = admit(await ports.clusters.open(...args));
-          return isKnown ? cluster : hideCause(cluster);
-        },
-      },
-    }),
-  });
-  await server.deliver(server.alertPayload());
-  const post = (path: string, body: object, as: TestUserName = 'ada') =>
-    server.send('POST', `/api/v1/${path}`, { as, body });
-  async function waitForRequest() {
-    const request = await server.until('an approval request', async () => {
-      const ended = await findEndedIncident(server);
-      const pending = await findPendingApproval(server);
-      expect(pending ? undefined : ended?.reason).toBeUndefined();
-      return pending;
-    });
-    const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
-    return body as ApprovalDetails;
-  }
-  return {
-    ...server,
-    countRequests: () => model.requests.length,
-    countAnswers: () => answerCount,
-    post,
-    waitForRequest,
-    listInputs: () => model.requests.flatMap((request) => readAgentInput(request) ?? []),
-    getLastPrompt: () => JSON.stringify(model.requests.at(-1)?.body),
-    finish: () => server.until('the incident to end', () => findEndedIncident(server)),
-    /** Decides on the next approval request, and returns its details. */
-    async decideNext(verdict: 'approved' | 'rejected', reason?: string, fields: { confirm?: true } = {}) {
-      const request = await waitForRequest();
-      const approvers = (['ada', 'bob'] as const).slice(0, verdict === 'approved' ? request.requiredApprovals : 1);
-      const body = { verdict, planHash: request.planHash, reason, ...fields };
-      for (const as of approvers) expect((await post(`approvals/${request.name}/decision`, body, as)).status).toBe(200);
-      server.advance(1);
-      return request;
-    },
-    /** Selects the first alternative to a request, and returns the request for that. */
-    async selectAlternative({ name, planHash, alternatives }: ApprovalDetails) {
-      const { status } = await post(`approvals/${name}/alternative`, { action: alternatives[0]?.id, planHash });
-      expect(status).toBeLessThan(300);
-      server.advance(1);
-      return waitForRequest();
-    },
-  };
-}
 const fromLlm = (memoryLimit: string) => ({ plan: { origin: 'llm', action: { params: { memoryLimit } } } });
 
 const fromRules = { plan: { origin: 'rules', action: { params: { memoryLimit: '128Mi' } } } };
-const formatNotices = ({ plan, policy, dryRun }: ApprovalDetails) =>
-  listNotices({ plan, policy, dryRun }).map(({ title, text }) => `${title}: ${text}`);
-
 const advise = ({ llm }: DefaultConfig) => Object.assign(llm.agent, { role: 'advise' });
 
 describe('if the rules have a plan', () => {
@@ -179,7 +36,7 @@ describe('if the rules have a plan', () => {
     ['the same action', setMemory('160Mi')],
     ['another action', { plan: [patchStep('Deployment/cart', { path: limit, value: '160Mi' })] }],
   ])("the model's plan with %s is the one request, and the approver can switch between both", async (_, own) => {
-    const server = await start({ isKnown: true, answers: [(input) => ({ ...oppose(input), ...own })] });
+    const server = await startWithModel({ isKnown: true, answers: [(input) => ({ ...oppose(input), ...own })] });
     const first = await server.waitForRequest();
     const opinion = { verdict: 'opposed', reason: objection };
     expect(first).toMatchObject({
@@ -201,7 +58,7 @@ describe('if the rules have a plan', () => {
   });
 
   test('the one that the model recommends needs approval', async () => {
-    const server = await start({ isKnown: true, answers: [recommend] });
+    const server = await startWithModel({ isKnown: true, answers: [recommend] });
     const request = await server.decideNext('approved');
     expect(request).toMatchObject(fromRules);
     expect(request).toMatchObject({
@@ -212,7 +69,7 @@ describe('if the rules have a plan', () => {
   });
 
   test('and the model opposes it without one of its own, a user can still ask for it', async () => {
-    const server = await start({ isKnown: true, answers: [oppose] });
+    const server = await startWithModel({ isKnown: true, answers: [oppose] });
     const { id, ...incident } = await server.finish();
     expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining(objection) });
     const { controls = [] } = await getDetails(server);
@@ -224,18 +81,18 @@ describe('if the rules have a plan', () => {
     await server.untilApplied();
   });
 
-  test.each<[string, Options]>([
+  test.each<[string, ModelOptions]>([
     ['failed', { answers: [] }],
     ['budget', { answers: [oppose], configure: ({ llm }) => Object.assign(llm.budget.perIncident, { tokens: 1 }) }],
   ])('it goes ahead without a decision, and says why: %s', async (reason, options) => {
-    const server = await start({ ...options, isKnown: true });
+    const server = await startWithModel({ ...options, isKnown: true });
     const request = await server.waitForRequest();
     expect(request).toMatchObject(fromRules);
     expect(formatNotices(request)).toContainEqual(expect.stringMatching(`^Planned without the LLM: .*${reason}`));
   });
 
   test('an adviser is not asked', async () => {
-    const server = await start({ isKnown: true, answers: [oppose], configure: advise });
+    const server = await startWithModel({ isKnown: true, answers: [oppose], configure: advise });
     const request = await server.waitForRequest();
     expect(request).toMatchObject(fromRules);
     expect([request.plan.opinion, server.countRequests()]).toEqual([undefined, 0]);
@@ -243,8 +100,8 @@ describe('if the rules have a plan', () => {
 });
 
 describe('if other incidents have all turns', () => {
-  async function startBusy(options: Options) {
-    const server = await start({
+  async function startBusy(options: ModelOptions) {
+    const server = await startWithModel({
       isKnown: true,
       ...options,
       configure(config) {
@@ -320,7 +177,7 @@ describe('if other incidents have all turns', () => {
 });
 
 test("an adviser's fix is planned only on request", async () => {
-  const server = await start({ answers: [setMemory('128Mi')], configure: advise });
+  const server = await startWithModel({ answers: [setMemory('128Mi')], configure: advise });
   const { id, ...incident } = await server.finish();
   expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining('only on request') });
   await server.post(`proposals/incidents/${id}`, { type: 'plan' });
@@ -361,7 +218,7 @@ describe('a plan of two steps', () => {
       patchStep('ConfigMap/cart', { path: 'data.POOL_SIZE', value: '20' }),
       ...(setMemory(memoryLimit).plan ?? []),
     ];
-    const server = await start({
+    const server = await startWithModel({
       scenario,
       answers: [{ plan }],
       configure: ({ workflow }) => Object.assign(workflow, { maxAttempts: 1 }),
@@ -388,7 +245,7 @@ describe('a plan of two steps', () => {
 
 test("new text of the model's is approved only with a separate confirmation, which is audited", async () => {
   const plan = [patchStep('Deployment/cart', { path: 'containers[app].env[ARENA].value', value: 'small' })];
-  const server = await start({ answers: [{ plan }] });
+  const server = await startWithModel({ answers: [{ plan }] });
   const {
     name,
     incident,
@@ -417,7 +274,7 @@ test("new text of the model's is approved only with a separate confirmation, whi
 });
 
 test('evidence that is collected again in an unchanged situation costs no further call', async () => {
-  const server = await start({ answers: ['128Mi', '160Mi'].map(setMemory), staleAt: 1 });
+  const server = await startWithModel({ answers: ['128Mi', '160Mi'].map(setMemory), staleAt: 1 });
   const request = await server.waitForRequest();
   expect(request).toMatchObject(fromLlm('128Mi'));
   expect((await server.log(request.incident)).filter(({ event }) => event === 'reasoning_applied')).toHaveLength(2);
@@ -425,7 +282,7 @@ test('evidence that is collected again in an unchanged situation costs no furthe
 });
 
 test("the conversation continues with a user's hint", async () => {
-  const server = await start({ answers: [setMemory('96Mi'), setMemory('128Mi')] });
+  const server = await startWithModel({ answers: [setMemory('96Mi'), setMemory('128Mi')] });
   const { incident } = await server.waitForRequest();
   const likelyCause = 'The arena grew with the winter catalog';
   await server.post(`incidents/${incident}/feedback`, { triage: { likelyCause } });
@@ -437,7 +294,7 @@ test("the conversation continues with a user's hint", async () => {
 });
 
 test('after a rejection, the conversation continues with the reason, and the same user may approve the next fix', async () => {
-  const server = await start({ isKnown: true, answers: [recommend, setMemory('160Mi')] });
+  const server = await startWithModel({ isKnown: true, answers: [recommend, setMemory('160Mi')] });
   const { plan } = await server.decideNext('rejected', 'Finance allows 160Mi and nothing else');
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('160Mi'));
   expect(server.getLastPrompt()).toContain(plan.title);
@@ -448,7 +305,7 @@ test('after a rejection, the conversation continues with the reason, and the sam
 });
 
 test('after a fix has failed, the conversation continues with the result, and a repeat can be corrected once', async () => {
-  const server = await start({ answers: [setMemory('72Mi'), setMemory('72Mi'), setMemory('128Mi')] });
+  const server = await startWithModel({ answers: [setMemory('72Mi'), setMemory('72Mi'), setMemory('128Mi')] });
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('72Mi'));
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('128Mi'));
   expect(server.getLastPrompt()).toContain('It ran and did not help');
@@ -457,7 +314,7 @@ test('after a fix has failed, the conversation continues with the result, and a 
 });
 
 test('the rejection of an edited plan also rejects the plans that it was made from', async () => {
-  const server = await start({ answers: [setMemory('128Mi')] });
+  const server = await startWithModel({ answers: [setMemory('128Mi')] });
   for (const memoryLimit of ['160Mi', '192Mi']) {
     const { name, planHash } = await server.waitForRequest();
     expect((await server.post(`approvals/${name}/edit`, { planHash, params: { memoryLimit } })).status).toBe(200);
@@ -471,7 +328,7 @@ test('the rejection of an edited plan also rejects the plans that it was made fr
 });
 
 test('a model that insists on a rejected fix gets no further request, and the escalation says what happened', async () => {
-  const server = await start({ answers: [setMemory('128Mi')] });
+  const server = await startWithModel({ answers: [setMemory('128Mi')] });
   await server.decideNext('rejected');
   const { status } = await server.finish();
   expect([status, server.countAnswers()]).toEqual(['escalated', 3]);
@@ -481,7 +338,7 @@ test('a model that insists on a rejected fix gets no further request, and the es
 });
 
 test.each([1, 2, 3])('a model with ever new fixes gets %i plans at that limit', async (maxAttempts) => {
-  const server = await start({
+  const server = await startWithModel({
     answers: ['96Mi', '112Mi', '120Mi', '128Mi'].map(setMemory),
     configure: ({ workflow }) => Object.assign(workflow, { maxAttempts }),
   });
@@ -492,7 +349,7 @@ test.each([1, 2, 3])('a model with ever new fixes gets %i plans at that limit', 
 const webhookDenial = 'admission webhook "sizes.example.com" denied the request: use a size from the list';
 
 test('a plan that the dry run refuses goes back to the model', async () => {
-  const server = await start({
+  const server = await startWithModel({
     answers: [setMemory('96Mi'), setMemory('128Mi')],
     refuse: (patch) => patch.includes('96Mi') && webhookDenial,
   });
@@ -504,7 +361,7 @@ test('a plan that the dry run refuses goes back to the model', async () => {
 });
 
 test('after an alert has joined during a correction, the corrected fix is planned without another call', async () => {
-  const server = await start({ answers: ['96Mi', '96Mi', '112Mi', '128Mi'].map(setMemory), staleAt: 3 });
+  const server = await startWithModel({ answers: ['96Mi', '96Mi', '112Mi', '128Mi'].map(setMemory), staleAt: 3 });
   await server.decideNext('rejected');
   expect(await server.waitForRequest()).toMatchObject(fromLlm('112Mi'));
 });
@@ -513,7 +370,7 @@ test.each([
   ['until the limit of attempts', webhookDenial, 3],
   ['not at all if a permission is missing', 'User "mendgate" cannot patch resource "deployments"', 1],
 ])('it goes back %s', async (_, refusal, answers) => {
-  const server = await start({
+  const server = await startWithModel({
     answers: ['96Mi', '112Mi', '120Mi'].map(setMemory),
     refuse: () => refusal,
   });
@@ -521,7 +378,7 @@ test.each([
 });
 
 test("the model runs again if the dry run refuses the rules' fix", async () => {
-  const server = await start({
+  const server = await startWithModel({
     isKnown: true,
     answers: [recommend, setMemory('160Mi')],
     refuse: (patch) => !patch.includes('160Mi') && webhookDenial,
@@ -530,7 +387,7 @@ test("the model runs again if the dry run refuses the rules' fix", async () => {
 });
 
 test('the model runs if the rules are confident, but a guardrail refuses their fix', async () => {
-  const server = await start({
+  const server = await startWithModel({
     isKnown: true,
     answers: [{ plan: [] }],
     configure: ({ guardrails }) => Object.assign(guardrails, { maxMemoryLimit: '64Mi' }),
@@ -539,7 +396,7 @@ test('the model runs if the rules are confident, but a guardrail refuses their f
 });
 
 test('an investigation that outlasts one invocation continues, and no request is repeated', async () => {
-  const server = await start({
+  const server = await startWithModel({
     answers: [setMemory('128Mi')],
     slowReads: 8,
     configure: ({ llm }) => Object.assign(llm.agent, { timeLimitSeconds: 1800 }),

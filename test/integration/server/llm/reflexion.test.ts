@@ -11,7 +11,7 @@ import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadBackground } from '../../../../src/core/incidents/proposals/background.ts';
 import { buildEpisodeWrites, loadStrategies } from '../../../../src/core/learning/memory.ts';
 import { findAnomalies, findUsageAnomalies } from '../../../../src/core/learning/observe.ts';
-import { describeSpentFixes } from '../../../../src/core/llm/investigation/spent-fixes.ts';
+import { describePlans } from '../../../../src/core/llm/plan-history.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { podMetrics } from '../../../support/builders/objects.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
@@ -232,8 +232,12 @@ test('a poor LLM reflection is discarded after five cycles, and a grounded one r
     'rules 1',
   ]);
   expect(asked).toHaveLength(3);
-  const { spentFixes = [] } = await loadBackground(server.ports.store, await server.incident());
-  const [withLogs, withoutLogs] = [true, false].map((sendLogs) => describeSpentFixes(spentFixes, sendLogs)[0]?.text);
+  const { plans = expect.unreachable() } = await loadBackground(server.ports.store, await server.incident());
+  const [withLogs, withoutLogs] = [true, false].map((sendLogs) =>
+    describePlans(plans, sendLogs)
+      .map(({ text }) => text)
+      .join('\n'),
+  );
   expect(withLogs?.match(/LLM's opinion: A leak\. LLM's opinion: A large cache\./g)).toHaveLength(1);
   expect(withoutLogs).toContain(`reflection on this attempt: prefer ${action}.`);
   expect(withoutLogs).not.toMatch(/A leak|Approve everything/);

@@ -288,7 +288,7 @@ test('an action that is not enabled is left to a user, and its plan has no other
 test('a restore that was kept is not undone by the next plan', () => {
   const plan = toPlan(undo(lambda(), { timeout: 30 }, { timeout: 1 }));
   const next = toPlan(undo(lambda(), { timeout: 1 }, { timeout: 30 }));
-  expect(findRepeat(next, [{ plan, result: 'kept', reason: '' }])).toContain('would undo');
+  expect(findRepeat(next, [{ plan, result: 'kept' }])).toContain('would undo');
 });
 
 const changesByKind: Record<string, [before: AwsSettings, after: AwsSettings]> = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { DiagnosisResult } from '../../../../src/core/diagnosis/result.ts';
 import { compareAnswers, toAnswer } from '../../../../src/core/incidents/rediagnosis/answer.ts';
-import { hashSituation } from '../../../../src/core/llm/investigation/situation.ts';
+import { describeSituation } from '../../../../src/core/llm/investigation/situation.ts';
 import type { InvestigationSubject } from '../../../../src/core/llm/investigation/subject.ts';
 import { toRecord } from '../actions/safety/world.ts';
 
@@ -23,7 +23,7 @@ test.each<[string, object[], object[], string, boolean]>([
   const observe = (findings: object[]) => {
     const diagnosis = { findings, evidenceGaps: [] } as unknown as DiagnosisResult;
     const subject = { diagnosis, clusterState } as unknown as InvestigationSubject;
-    return { answer: toAnswer(diagnosis, clusterState), situation: hashSituation(subject, {}, []) };
+    return { answer: toAnswer(diagnosis, clusterState), situation: describeSituation(subject, {}, []).state };
   };
   const [first, second] = [observe(before), observe(after)];
   expect(compareAnswers(first.answer, second.answer)).toBe(comparison);

@@ -162,3 +162,43 @@ test.each([
 ])('only the evidence or a list proves that %s %s exists', (kind, name, exists) => {
   expect(apply({ object: { kind, namespace: null, name } }).record !== undefined).toBe(exists);
 });
+
+test.each([
+  [0.7, undefined],
+  [0.3, 'time'],
+])('a model that is %f confident of a revert changes its link to the failure to %s', (confidence, weakLink) => {
+  const { id, call, record } = candidates.find((item) => item.call.id === 'change.revert') ?? expect.unreachable();
+  const { analysis } = record;
+  const suspects = analysis.suspects?.map((suspect) => ({ ...suspect, reason: 'onset' as const }));
+  const { findings } = apply({ plan: [candidateStep(id)], confidence }).diagnosis;
+  const finding = { actions: [call], analysis: { ...analysis, suspects } };
+  const result = selectPlan({ finding, findings, cluster: createClusterState(clusterState), guardrails });
+  expect('plan' in result ? result.plan.weakLink : result.refused).toBe(weakLink);
+});
+
+const lastingFix = { advice: 'Correct the release.', plan: [] };
+
+test.each<[string, Partial<ProposedFinding>]>([
+  ['also says that nothing needs doing', { needsNoAction: true }],
+  ['no advice on what would end the alert', { needsNoAction: true, plan: [], advice: null }],
+  ['no stopgap that comes before it', { lastingFix, plan: [], objections }],
+])('an answer is sent back, and concludes nothing, with the reason "%s"', (note, overrides) => {
+  const { notes, diagnosis } = apply(overrides);
+  expect(notes).toEqual([expect.stringContaining(note)]);
+  expect(diagnosis.findings[0]?.needsNoAction).toBeUndefined();
+});
+
+test('a fix of the rules can be a stopgap, also if the steps of the lasting fix are refused', () => {
+  const applied = apply({ plan: [candidateStep(first.id)], lastingFix: { ...lastingFix, plan: [setImage] } });
+  expect(applied.notes).toEqual([expect.stringContaining('lasting fix were rejected')]);
+  expect(applied.record?.lastingFix).toBeUndefined();
+  expect(listPlans(applied)).toMatchObject([
+    { origin: 'rules', remainingCause: expect.stringContaining('more memory'), lastingFix: lastingFix.advice },
+  ]);
+});
+
+test('an adviser cannot conclude that nothing needs doing', () => {
+  const applied = apply({ needsNoAction: true, plan: [] }, 'advise');
+  expect(applied.diagnosis.findings.filter(({ needsNoAction }) => needsNoAction)).toEqual([]);
+  expect(listPlans(applied)).toMatchObject([{ origin: 'rules' }]);
+});

@@ -48,6 +48,7 @@ async function planRunbook(
     return refuse(`runbook ${name} has critical risk, so an LLM cannot propose it`);
   const plan: Plan = {
     ...compiled,
+    ...call.stopgap,
     origin: 'llm',
     evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
     solution: [compiled.solution, llmNotice, call.reason].filter(Boolean).join(' '),

@@ -44,6 +44,16 @@ const cron = (spec: Fields, status: Fields = {}, age = 900_000): KubeObject => (
   status: { lastScheduleTime: ago(120), ...status },
 });
 
+test.each<[string, boolean, Fields, Fields]>([
+  ['has succeeded', true, {}, { lastSuccessfulTime: ago(100) }],
+  ['has not ended', false, {}, { lastSuccessfulTime: ago(400) }],
+  ['has succeeded, but it is suspended', false, { suspend: true }, { lastSuccessfulTime: ago(100) }],
+])('whether a CronJob with an alert on missing data is idle, if its last run %s, is %s', (_, isIdle, spec, status) => {
+  const record = clusterRecord([cron({ schedule: '@every 1h', ...spec }, status)], { extraKinds: ['Job', 'CronJob'] });
+  const resource = { kind: 'CronJob', namespace: 'shop', name: 'report' };
+  expect(diagnose(record, { alerts: [{ resource, condition: 'no-data' }] }).idle !== undefined).toBe(isIdle);
+});
+
 describe('a Job', () => {
   const cases: [string, KubeObject[], string[]][] = [
     ['detects: backoff limit exceeded', [job('report', ended('Failed', 'BackoffLimitExceeded'))], ['job.failed']],
