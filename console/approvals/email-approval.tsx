@@ -5,27 +5,30 @@ import Header from '@cloudscape-design/components/header';
 import Link from '@cloudscape-design/components/link';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
 import { capitalize, toSentence } from '../../src/contracts/common/text.ts';
 import { isStale } from '../../src/contracts/decision/steps.ts';
 import { getPlanLabel, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
-import { canApprove } from '../app/session.ts';
+import { useIncident } from '../api/queries.ts';
+import { canApprove, UserContext } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
 import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { LoadError } from '../components/section.tsx';
-import { Time } from '../components/time.tsx';
+import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { RequestView } from '../plan/request-view.tsx';
 import { SignInButtons } from '../sign-in/sign-in-prompt.tsx';
-import { isBarredAuthor } from '../view-models/approvals.ts';
+import { isBarredAuthor, listPendingApprovals } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
-import { useLinkedRequest } from './linked-request.ts';
+import { ApprovalPanel } from './approval-panel.tsx';
+import { linkRefetchIntervalMs, useLinkedRequest } from './linked-request.ts';
 
 interface EmailApprovalProps {
   details: OpenLinkResponse;
@@ -42,6 +45,7 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
   const { approvalRequest, isComplete, query } = useLinkedRequest(details, me);
   return (
     <SpaceBetween size="m">
+      {me && mayAskAgain(details) && <NextRequest previous={approvalRequest} me={me} />}
       <Container
         header={
           <Header
@@ -87,6 +91,26 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
         </EvidenceIncident>
       </Container>
     </SpaceBetween>
+  );
+}
+
+const mayAskAgain = ({ open, remediation, approvalRequest }: OpenLinkResponse): boolean =>
+  !open && remediation.status !== 'ended' && approvalRequest.steps.some(({ runBy }) => runBy === 'user');
+
+/** Shows what the same plan asks of a user next, such as its undo, so that they need not wait for another email. */
+function NextRequest({ previous, me }: { previous: ApprovalDetails; me: CurrentUser }): ReactNode {
+  const details = useIncident(previous.incident, linkRefetchIntervalMs).data;
+  const now = useNowInstant();
+  const next = (details ? listPendingApprovals(details, now, me.id) : []).find(
+    ({ id, proposal }) => id !== previous.id && proposal === previous.proposal,
+  );
+  if (next === undefined) return null;
+  return (
+    <Container>
+      <UserContext value={me}>
+        <ApprovalPanel key={next.id} approvalRequest={next} />
+      </UserContext>
+    </Container>
   );
 }
 
