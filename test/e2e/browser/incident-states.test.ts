@@ -245,7 +245,7 @@ test('an incident leads to its changes and to a silence, and the list filters it
   expect(fixes).toEqual([...new Set(fixes)]);
   expect(fixes.join()).not.toContain('PAYMENT_MODE');
   expect(await page.locator('.mg-diff-added, .mg-diff-removed').filter({ hasText: 'captrue' }).count()).toBe(1);
-  await page.getByText('Mendgate cannot tell whether this is safe').waitFor();
+  await page.getByText('Review', { exact: true }).waitFor();
   await inspect('config');
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Silence alert' }).click();

@@ -194,7 +194,10 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.getByRole('link', { name: `Execution of ${name}` }).click();
   await page.getByText('At checkpoints').waitFor();
   const request = page.getByRole('region', { name: 'Pending approval' });
-  await request.getByRole('region', { name: 'Commands' }).getByText('SET paused = false').waitFor();
+  await request
+    .getByRole('region', { name: 'Steps' })
+    .getByText(/^psql .*SET paused = false/)
+    .waitFor();
   expect(await request.textContent()).toMatch(/Host\S+@127\.0\.0\.1/);
   expect(await request.textContent()).not.toMatch(/workload|replica|confidence/);
   await confirm(page, 'Approve');

@@ -150,19 +150,23 @@ const withHarmfulStep = (ports: Ports) =>
     return [buildPatchStep(web, [change], { source: 'state' })];
   });
 
-test('the page notices the change, and shows the undo once it has made things worse', { timeout }, async () => {
+test('the page of an email notices the change, and shows the undo if it is worse', { timeout }, async () => {
   const server = await startUserStepServer({
     config: inAssistantMode,
     wrapPorts: withHarmfulStep,
+    usersWithEmail: ['ada'],
   });
   const request = await server.openApprovalRequest();
   const page = await openPage(server, phone);
   await signIn(page, server, 'ada', `/incidents/${request.incident}`);
   await getButton(page, 'Copy the command of step 1').waitFor();
   await inspect(page, 'incident');
+  await page.goto(server.address + (await server.until('the email', async () => findLinks(server)[0])));
+  await getButton(page, 'I ran it').waitFor();
 
   await server.runSteps(request);
   await server.untilNextRequest(request);
+  await page.getByText('Mendgate saw the change.').waitFor();
   await getButton(page, 'Keep the change').waitFor();
   const panel = page.getByRole('region', { name: 'Steps to run' });
   await panel.getByText(/The fix made things worse/).waitFor();
