@@ -12,7 +12,7 @@ import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
 import { toSentence } from '../../src/contracts/common/text.ts';
 import { findFixReportObstacle, fixReportLabel } from '../../src/contracts/incidents/fix-report.ts';
 import type { Triage } from '../../src/contracts/incidents/incident.ts';
-import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
+import { getStatusName, hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
@@ -112,7 +112,7 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
             Acknowledge
           </Button>
         )}
-        {incident.status === 'escalated' && obstacle === undefined && (
+        {getStatusName(incident) === 'escalated' && obstacle === undefined && (
           <Button onClick={() => setAction('fix')}>{fixReportLabel}</Button>
         )}
         <ButtonDropdown items={items} onItemClick={({ detail }) => setAction(detail.id as Action)}>

@@ -27,23 +27,32 @@ const outputField: Field = {
 /** The dialog of "I ran it". */
 export function ReportDialog({ approvalRequest, link, onClose }: ReportDialogProps): ReactNode {
   const { name, planHash, steps, kind, plan } = approvalRequest;
+  const asked = steps.filter((step) => step.asked);
+  // The model asks for a read only to get its output.
+  const isRead = steps.every(({ author, effect }) => author === 'model' && effect === 'read_only');
   const client = useQueryClient();
   const report = async ({ output }: FormValues) => {
     await api.call('report-steps', { params: { approvalRequest: name }, body: { planHash, output, link } });
     await client.invalidateQueries();
   };
   return (
-    <FormDialog title="I ran it" fields={[outputField]} submit={report} onClose={onClose}>
+    <FormDialog
+      title="I ran it"
+      fields={[isRead ? { ...outputField, label: 'Output' } : outputField]}
+      submit={report}
+      onClose={onClose}
+    >
       <ul className="mg-list-plain">
-        {steps
-          .filter(({ asked }) => asked)
-          .map(({ number, title, asked }) => (
-            <li key={number}>
-              <InlineText text={asked === 'rollback' ? `Undo: ${title}` : title} />
-            </li>
-          ))}
+        {asked.map(({ number, title, asked: direction }) => (
+          <li key={number}>
+            <InlineText text={direction === 'rollback' ? `Undo: ${title}` : title} />
+          </li>
+        ))}
       </ul>
-      {kind === 'suggestion' && hasVerification(plan) && <span>Mendgate then measures whether it has helped.</span>}
+      {isRead && <span>The investigation continues with what you paste.</span>}
+      {!isRead && kind === 'suggestion' && hasVerification(plan) && (
+        <span>Mendgate then measures whether it has helped.</span>
+      )}
     </FormDialog>
   );
 }

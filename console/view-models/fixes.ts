@@ -114,7 +114,7 @@ function listAdvice({ incident }: IncidentDetails): Fix[] {
     ({ id, executable, onRequest, inputs, refusal }) =>
       !executable && !onRequest && !inputs && !(id === 'escalate' && refusal),
   );
-  const note = 'This is advice. Mendgate has no plan for it.';
+  const note = 'This is advice.';
   return [
     ...findings.flatMap(({ advice }) => (advice === undefined ? [] : { title: advice, note, isFromLlm: true })),
     ...unplanned.map(({ id, message }) => ({ title: message ?? nameAction(id), note, action: id })),
