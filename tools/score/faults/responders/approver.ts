@@ -7,6 +7,7 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { listRisks, reviewLabel } from '../../../../src/contracts/decision/risks.ts';
 import { formatEntry } from '../../../../src/contracts/decision/section.ts';
+import { describeStep } from '../../../../src/contracts/llm/investigation.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
 import type { SafetyWarning } from '../../../../src/contracts/remediation/safety.ts';
@@ -213,7 +214,12 @@ function recordConclusions(response: Response, details: readonly IncidentDetails
   const causes = details
     .flatMap(({ incident }) => incident.diagnosis?.findings[0] ?? [])
     .map(({ object, cause }) => `${formatResource(object)}: ${cause.title}`);
+  const withheld = details
+    .flatMap(({ reasoning }) => reasoning?.investigation?.steps ?? [])
+    .filter(({ output }) => output.includes('guard withheld'))
+    .map((step) => `${describeStep(step)}: ${step.output}`);
   response.causes = [...new Set([...(response.causes ?? []), ...causes])];
+  response.withheld = [...new Set([...(response.withheld ?? []), ...withheld])];
 }
 
 function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
