@@ -2,7 +2,11 @@ import { spawn } from 'node:child_process';
 import { hash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { type HistoryEvent, ListExecutionsCommand, paginateGetExecutionHistory, SFNClient } from '@aws-sdk/client-sfn';
+import type { Browser, Page } from 'playwright-core';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
+import { getClientConfig } from '../../../tools/stack/deploy.ts';
+import { account, region } from '../../../tools/stack/up.ts';
 import { root } from '../../support/source-files.ts';
 
 /** A running `npm run emulator -- --localstack`. */
@@ -54,6 +58,32 @@ export async function startDemo(args: readonly string[]): Promise<Demo> {
       return (await exited)[0];
     },
   };
+}
+
+/** Follows the link of the newest email in the mailbox, and returns the tab that opens. */
+export async function openApprovalLink({ url }: Demo, browser: Browser): Promise<Page> {
+  const context = await browser.newContext();
+  // The timeout only detects hangs.
+  context.setDefaultTimeout(600_000);
+  const mailbox = await context.newPage();
+  await mailbox.goto(`${url}/mailbox`);
+  const link = mailbox.frameLocator('details[open] iframe').locator('a[href*="/decide#"]').first();
+  return (await Promise.all([context.waitForEvent('page'), link.click()]))[0];
+}
+
+/** Counts how often an incident's remediation workflow was resumed with a task token. */
+export async function countCallbacks(incident: string): Promise<number> {
+  const client = new SFNClient(getClientConfig({ endpoint: 'http://127.0.0.1:4566' }));
+  const stateMachineArn = `arn:aws:states:${region}:${account}:stateMachine:mendgate-remediation`;
+  const { executions = [] } = await client.send(new ListExecutionsCommand({ stateMachineArn }));
+  for (const { executionArn } of executions) {
+    const history: HistoryEvent[] = [];
+    for await (const { events = [] } of paginateGetExecutionHistory({ client }, { executionArn }))
+      history.push(...events);
+    if (history[0]?.executionStartedEventDetails?.input?.includes(incident))
+      return history.filter((event) => event.taskSucceededEventDetails?.resource?.endsWith('TaskToken')).length;
+  }
+  throw new Error(`Incident ${incident} has no remediation workflow`);
 }
 
 /** Signs in with the authorization code flow, as the console does. */

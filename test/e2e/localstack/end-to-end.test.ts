@@ -2,8 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type HistoryEvent, ListExecutionsCommand, paginateGetExecutionHistory, SFNClient } from '@aws-sdk/client-sfn';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
@@ -11,11 +10,11 @@ import { pollUntil } from '../../../tools/k8s/poll.ts';
 import type { Email } from '../../../tools/stack/demo/mailbox.ts';
 import { getClientConfig } from '../../../tools/stack/deploy.ts';
 import { findDockerHost } from '../../../tools/stack/localstack/target.ts';
-import { account, getClientEnvironment, region } from '../../../tools/stack/up.ts';
+import { getClientEnvironment } from '../../../tools/stack/up.ts';
 import { launchBrowser } from '../../support/browser/launch.ts';
 import { createSelfTestClient } from '../../support/self-test.ts';
 import { root } from '../../support/source-files.ts';
-import { type Demo, fetchJson, startDemo } from './demo.ts';
+import { countCallbacks, type Demo, fetchJson, openApprovalLink, startDemo } from './demo.ts';
 
 const unavailable = process.env.LOCALSTACK_LOGS ? undefined : 'LocalStack is started by `.ci/run localstack`';
 const aws = getClientConfig({ endpoint: 'http://127.0.0.1:4566' });
@@ -36,30 +35,6 @@ const expectedStages = [
 
 let demo: Demo;
 let browser: Browser;
-
-/** Follows the link of the newest email in the mailbox, and returns the tab that opens. */
-async function openApprovalLink(): Promise<Page> {
-  const context = await browser.newContext();
-  context.setDefaultTimeout(waitOptions.timeoutMs);
-  const mailbox = await context.newPage();
-  await mailbox.goto(`${demo.url}/mailbox`);
-  const link = mailbox.frameLocator('details[open] iframe').locator('a[href*="/decide#"]').first();
-  return (await Promise.all([context.waitForEvent('page'), link.click()]))[0];
-}
-
-/** Returns the history of an incident's remediation workflow. */
-async function readRemediation(incident: string): Promise<HistoryEvent[]> {
-  const client = new SFNClient(aws);
-  const stateMachineArn = `arn:aws:states:${region}:${account}:stateMachine:mendgate-remediation`;
-  const { executions = [] } = await client.send(new ListExecutionsCommand({ stateMachineArn }));
-  for (const { executionArn } of executions) {
-    const history: HistoryEvent[] = [];
-    for await (const { events = [] } of paginateGetExecutionHistory({ client }, { executionArn }))
-      history.push(...events);
-    if (history[0]?.executionStartedEventDetails?.input?.includes(incident)) return history;
-  }
-  throw new Error(`Incident ${incident} has no remediation workflow`);
-}
 
 if (unavailable !== undefined) test('the demo on LocalStack', { tags: ['smoke'] }, ({ skip }) => skip(unavailable));
 else {
@@ -83,7 +58,7 @@ else {
         { to: 'demo@example.com', text: expect.stringContaining('[Recording]') },
       ]);
 
-      const page = await openApprovalLink();
+      const page = await openApprovalLink(demo, browser);
       await page.getByRole('button', { name: 'Sign in' }).click();
       await page.getByRole('button', { name: 'Approve' }).click();
       await page
@@ -100,10 +75,7 @@ else {
       const stages = await demo.waitForStage(/^Result/);
       expect(stages).toEqual(expect.arrayContaining(expectedStages.map((pattern) => expect.stringMatching(pattern))));
       expect(stages.join('\n')).not.toMatch(/FAILED|Warning|Skipped/);
-      const history = await readRemediation(incident);
-      expect(history.filter((event) => event.taskSucceededEventDetails?.resource?.endsWith('TaskToken'))).not.toEqual(
-        [],
-      );
+      expect(await countCallbacks(incident)).toBeGreaterThan(0);
       await pollUntil(
         'an event in the console',
         async () => frames.some((text) => text.includes(incident)),
