@@ -127,18 +127,19 @@ describe('the Helm chart', () => {
     await docker('push', imageName);
     if (nodeDirectory) await createVolume(nodeDirectory);
     await installChart();
-    await forwardPort();
-    token = await inPod('cat', '/var/lib/mendgate/data/owner.token');
+    await connect();
     const output = await inPod('mendgate', 'webhooks', 'add', 'alerts', '--source=alertmanager', '--cluster=prod');
     expect(output).toContain('https://mendgate.example.com/webhooks/alertmanager/alerts');
     webhookToken = /Bearer (\S+)/.exec(output)?.[1] ?? '';
   });
 
-  async function forwardPort(): Promise<void> {
+  /** A new pod has a new address and a new token. */
+  async function connect(): Promise<void> {
     forwarder?.kill();
     const child = spawn('kubectl', ['port-forward', '-n', ops, 'service/mendgate', ':4650']);
     forwarder = child;
     address = `http://${/127\.0\.0\.1:\d+/.exec(String(await once(child.stdout, 'data')))}`;
+    token = await inPod('cat', '/var/lib/mendgate/data/owner.token');
   }
 
   async function list<T>(path: string): Promise<T[]> {
@@ -206,7 +207,7 @@ describe('the Helm chart', () => {
 
   test("with only the reader's role, suggests a command, and notices and verifies its change", async () => {
     await installChart({ cluster: { name: 'prod', namespaces, context: await kubectl('config', 'current-context') } });
-    await forwardPort();
+    await connect();
     await injectFault(faultyRelease);
     const request = await openRequest(faultyRelease.name);
     expect(request).toMatchObject({ kind: 'suggestion', steps: [{ runBy: 'user' }] });
