@@ -1,7 +1,7 @@
 // Follows the steps that a user runs. Mendgate only looks at their targets, and records what it sees or is told.
 
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
@@ -37,6 +37,19 @@ export function getSecondsToNotice({ steps }: Plan, { openedAt }: ApprovalReques
   if (isReadPlan({ steps })) return 0;
   const isVisible = steps.every((step) => getExecutor(step).observe !== undefined);
   return isVisible ? 2 * getWatchDelay(openedAt, now) : reportSeconds;
+}
+
+/**
+ * Returns the time from which the steps count as run, so that what failed while they waited does not count against them.
+ * A change that Mendgate can see was made after its previous look. Any other counts from its report.
+ */
+export function estimateStart(
+  states: readonly StepState[],
+  { openedAt, report }: ApprovalRequest,
+  now: Instant,
+): Instant {
+  const isSeen = states.some(({ is }) => is === 'applied');
+  return isSeen ? addSeconds(now, -2 * getWatchDelay(openedAt, now)) : (report?.at ?? now);
 }
 
 /** Lists the steps that a request asks for, in the order in which a user runs them. */

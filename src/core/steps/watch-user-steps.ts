@@ -11,12 +11,14 @@ import { prepareLocks } from '../execution/locks.ts';
 import { buildResult, getPollDelay } from '../execution/operations.ts';
 import {
   concludeUserSteps,
+  estimateStart,
   isBaselineOld,
   listRequestedSteps,
   observeSteps,
   type UserStepResults,
 } from '../execution/user-steps.ts';
 import { createCheckContext } from '../execution/verification/context.ts';
+import { postponeStart } from '../execution/verification/earlier-baseline.ts';
 import { startVerification } from '../execution/verification/measure.ts';
 import { settleSeconds } from '../execution/verification/schedule.ts';
 import {
@@ -91,13 +93,14 @@ export const watchUserSteps = defineStep({
       if (states.every(isWaiting)) await renewBaseline(ports, initial, { ...request.value, userSteps }, now);
       return { verdict: 'wait' };
     }
+    const ranAfter = estimateStart(states, request.value, now);
     return commit<Output>(store, scope, async () => {
       const latest = await requireItem(store, schemas.approvalRequest, key, `approval request ${requestId}`);
       if (latest.value.status !== status) throw answeredError();
       const context = await loadRemediationContext(store, input);
       return latest.value.kind === 'suggestion' && !conclusion.hasStarted && conclusion.problem !== undefined
         ? buildWithdrawal(store, context, latest, conclusion.problem, now)
-        : buildResults(store, context, latest, { ...conclusion, userSteps }, now);
+        : buildResults(store, context, latest, { ...conclusion, userSteps, ranAfter }, now);
     });
   },
 });
@@ -183,7 +186,7 @@ async function buildResults(
   store: Store,
   context: RemediationContext,
   request: Stored<ApprovalRequest>,
-  { results, hasStarted, problem, userSteps }: UserStepResults & { userSteps: UserSteps },
+  { results, hasStarted, problem, userSteps, ranAfter }: UserStepResults & { userSteps: UserSteps; ranAfter: Instant },
   now: Instant,
 ): Promise<ChangeSet<Output>> {
   const proposal = context.proposal.value;
@@ -208,14 +211,27 @@ async function buildResults(
           : [],
       },
       ...operations,
-      isSuggestion ? await buildStart(store, context, now) : {},
+      isSuggestion ? await buildStart(store, context, ranAfter, now) : {},
     ),
   };
 }
 
 /** The change is made whether or not its locks are free. With them, no other plan disturbs its verification. */
-async function buildStart(store: Store, context: RemediationContext, now: Instant): Promise<Partial<Transition>> {
+async function buildStart(
+  store: Store,
+  context: RemediationContext,
+  ranAfter: Instant,
+  now: Instant,
+): Promise<Partial<Transition>> {
   const locks = await prepareLocks(store, context.proposal.value);
   const update = await buildRemediationUpdate(store, context, now, { status: 'running', reason: 'run by a user' });
-  return { writes: [...update, ...('writes' in locks ? locks.writes : [])] };
+  const baseline = await requireItem(store, schemas.verification, getBaselineKey(context), 'baseline');
+  const started = ranAfter > baseline.value.startedAt ? postponeStart(baseline.value, ranAfter) : baseline.value;
+  return {
+    writes: [
+      ...update,
+      updateItem(schemas.verification, baseline, started),
+      ...('writes' in locks ? locks.writes : []),
+    ],
+  };
 }

@@ -52,7 +52,7 @@ function replayEvidence(live: StateReader, evidence: ClusterStateRecord): StateR
 }
 
 /** Moves the start of a verification that has only its baseline, so that failures until then do not count against the fix. */
-function postponeStart(baseline: Verification, startedAt: Instant): Verification {
+export function postponeStart(baseline: Verification, startedAt: Instant): Verification {
   const seconds = Math.max(0, secondsBetween(baseline.startedAt, startedAt));
   const indicators = baseline.indicators.map((indicator) => ({
     ...indicator,

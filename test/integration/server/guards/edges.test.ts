@@ -116,7 +116,7 @@ test('the strictest of two freezes applies', async () => {
   expect(findBlockingFreeze(policy, facts, server.now())).toContain('freeze "false"');
 });
 
-test('assistant mode for the failing resource, the target or the object of any step refuses a plan', async () => {
+test('assistant mode for the failing resource, the target or the object of any step leaves a plan to a user', async () => {
   const { server, stored, proposal } = await startWithPlan();
   const { value } = await server.ports.settings.read(tenant, 'autonomy');
   const overrides = [{ name: 'pinned', mode: 'assistant' }];
@@ -128,15 +128,15 @@ test('assistant mode for the failing resource, the target or the object of any s
     (await decideAgain(server.ports, { ...proposal, plan: { ...plan, ...changes } }, { facts, now: server.now() }))
       .verdict;
   const withStep = (ref: object) => ({ steps: [...plan.steps, { ...plan.steps[0], ref }] });
-  expect(await decide({ preconditions: [{ ...plan.preconditions[0], object: pinned }] })).toBe('refuse');
-  expect(await decide({ target: pinned })).toBe('refuse');
-  expect(await decide(withStep(pinned))).toBe('refuse');
+  expect(await decide({ preconditions: [{ ...plan.preconditions[0], object: pinned }] })).toBe('suggest');
+  expect(await decide({ target: pinned })).toBe('suggest');
+  expect(await decide(withStep(pinned))).toBe('suggest');
   expect(await decide(withStep({ ...pinned, name: 'other' }))).toBe('needs_approval');
   expect(await decide(withStep({ kind: 'Connection', name: 'pinned' }))).toBe('needs_approval');
   const overridden = { ...facts, bandOverride: { band: 'PROPOSE', by: 'ada', canSkipApproval: true } };
   const onPinned = { ...proposal, plan: { ...plan, target: pinned } };
   expect(await decideAgain(server.ports, onPinned, { facts: overridden, now: server.now() })).toMatchObject({
-    verdict: 'refuse',
+    verdict: 'suggest',
   });
 });
 

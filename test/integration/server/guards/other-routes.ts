@@ -13,6 +13,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
     'start-probe-run',
     'report-deployment',
   ],
+  'They record what a user runs, and authorize nothing that was not approved.': ['take-steps', 'report-steps'],
   'They can explain or cancel a plan, but cannot start one.': [
     'answer-question',
     'cancel-execution',

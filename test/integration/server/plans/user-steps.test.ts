@@ -5,6 +5,9 @@ import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediatio
 import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { addPreparation, allowPreparation, breakWeb, withSteps } from '../../../support/server/plans.ts';
 import { type TestServer, tenant } from '../../../support/server/test-server.ts';
@@ -142,6 +145,17 @@ describe('a command whose effect Mendgate cannot see', () => {
     expect(stored).toMatch(/^connected to .*done$/s);
     expect([stored.includes('hunter2'), stored.length <= 8000]).toEqual([false, true]);
     expect(server.listEvents('steps_reported')).toMatchObject([{ actor: { id: 'ada' } }]);
+  });
+
+  test('is verified from its report on, so that the crashes of its wait do not count against it', async () => {
+    const server = await startUserStepServer({ wrapPorts: withCommand });
+    const request = await server.openApprovalRequest();
+    await pass(server, 120);
+    const reportedAt = server.now();
+    await server.report(request, 'ada');
+    await server.drain();
+    const key = keys.verification(tenant, request.incident, request.proposal);
+    expect((await loadItem(server.ports.store, schemas.verification, key))?.value.startedAt).toBe(reportedAt);
   });
 
   test('is not called a recovery on the word of a user', async () => {
