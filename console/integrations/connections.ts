@@ -1,8 +1,10 @@
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import {
+  allowsModelSql,
   credentialTypes,
   formatAccess,
   formatAddress,
+  modelSqlAccess,
   type NamedConnection,
   sharedAccess,
 } from '../../src/contracts/connectors/connection.ts';
@@ -23,13 +25,19 @@ const warn = (name: string) => `Runbooks will no longer be able to use ${name}.`
 export const connectionIntegration: Integration = {
   title: 'Connections',
   noun: 'connection',
-  description: 'The hosts, databases and APIs that runbooks use.',
+  description: 'The hosts, databases and APIs that plans use.',
   async load({ me }) {
     const credentials = isOwner(me) ? (await api.call('list-credentials')).items : [];
     return {
       items: (await api.call('list-connections')).items.map(({ name, spec }) => ({
         name,
-        details: [spec.type, formatAddress(spec), formatAccess(spec), spec.credential],
+        details: [
+          spec.type,
+          formatAddress(spec),
+          formatAccess(spec),
+          allowsModelSql(spec) ? modelSqlAccess : undefined,
+          spec.credential,
+        ],
         edit: buildConnectionForm(credentials, spec),
         remove: { warning: warn(name), submit: () => api.call('delete-connection', { params: { connection: name } }) },
       })),
@@ -66,11 +74,19 @@ const server = [
   { name: 'port', label: 'Port', description: 'Defaults to the standard port.' },
   username,
 ];
+const modelSql = { byUser: 'a user runs it', byMendgate: 'Mendgate runs it' };
 const database = [
   ...server,
   required('database', 'Database'),
   { name: 'tls', label: 'TLS', initial: 'verify-full', options: ['verify-full', 'require', 'disable'] },
   ca,
+  {
+    name: 'modelSql',
+    label: "The model's SQL",
+    description: 'Mendgate runs a statement only after the approvers have confirmed its exact text.',
+    initial: modelSql.byUser,
+    options: Object.values(modelSql),
+  },
 ];
 const apiFields = [
   required('url', 'Base URL'),
@@ -119,7 +135,11 @@ const valueHints: Record<CredentialType, string> = {
 
 const buildConnectionForm = (credentials: readonly Credential[], current?: NamedConnection['spec']): Form => ({
   types: ConnectionType.options,
-  saved: current && { ...current, access: formatAccess(current) },
+  saved: current && {
+    ...current,
+    access: formatAccess(current),
+    modelSql: allowsModelSql(current) ? modelSql.byMendgate : modelSql.byUser,
+  },
   listFields(values) {
     const type = ConnectionType.parse(values.type);
     const names = credentials.filter((item) => credentialTypes[type].includes(item.type)).map(({ name }) => name);
@@ -141,11 +161,12 @@ const buildConnectionForm = (credentials: readonly Credential[], current?: Named
       },
     ];
   },
-  save({ name, access, port, allowedOrigins, ...rest }) {
+  save({ name, access, modelSql: runner, port, allowedOrigins, ...rest }) {
     const body: object = {
       ...rest,
       readOnly: access !== 'read-write' && access !== sharedAccess,
       shared: access === sharedAccess || undefined,
+      allowModelSql: runner === modelSql.byMendgate || undefined,
       port: port && Number(port),
       allowedOrigins: splitList(allowedOrigins),
     };

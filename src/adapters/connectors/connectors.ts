@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import {
+  allowsModelSql,
   type ConnectionSpec,
   type ConnectionTest,
   formatAddress,
@@ -104,6 +105,8 @@ export function createConnectors(lookup: ConnectionLookup, resolve = systemResol
       throw new Error('the connection does not exist. Add it with "mendgate integrations set connection"');
     if (spec.readOnly && (!call.options.readOnly || isWrite(request)))
       throw new Error('the connection is read-only. Use one that allows writes');
+    if (request.type === 'sql' && request.fromModel && !allowsModelSql(spec))
+      throw new Error("the connection does not allow a model's SQL");
     if (spec.credential !== undefined) {
       call.secret = await lookup.readSecret(scope.tenant, spec.credential);
       call.mask.addSecret(call.secret);

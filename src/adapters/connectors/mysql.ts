@@ -1,12 +1,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { ResultSetHeader, RowDataPacket } from 'mysql2';
 import mysql, { type Connection, type QueryError } from 'mysql2';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/request.ts';
 import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
-import { collectRows, getTlsOptions, type SqlServer, toSqlFailure } from './sql.ts';
+import { collectRows, describeExcess, getTlsOptions, modelLockSeconds, type SqlServer, toSqlFailure } from './sql.ts';
 
 /** Server shutdown, lock wait timeout, killed query, killed connection, and the timeouts of MariaDB and MySQL. */
 const interruptions = [1053, 1205, 1317, 1927, 1969, 3024];
@@ -55,13 +56,15 @@ export async function prepareSession(
 }
 
 /** Runs one statement on MySQL or MariaDB. Values are bound by the server. */
-export async function runMysql(
-  spec: SpecOf<'mysql'>,
-  { text, values }: SqlRequest,
-  call: Call,
-): Promise<ConnectorResult> {
+export async function runMysql(spec: SpecOf<'mysql'>, request: SqlRequest, call: Call): Promise<ConnectorResult> {
   const connection = createConnection(spec, call);
   await prepareSession(connection, call);
+  return request.fromModel && !call.options.readOnly
+    ? runWithRowLimit(connection, request, request.fromModel.maxRows, call)
+    : send(connection, request, call);
+}
+
+async function send(connection: Connection, { text, values }: SqlRequest, call: Call): Promise<ConnectorResult> {
   const rows = collectRows(call);
   let hasColumns = false;
   let affected = 0;
@@ -84,4 +87,44 @@ export async function runMysql(
     if (interruptions.includes(errno)) return { is: 'aborted', message };
     return toSqlFailure(text, `${message} (error ${errno})`, call);
   }
+}
+
+/** The flag in the server's status that says that a transaction is open. Source: the MySQL client/server protocol. */
+const inTransaction = 1;
+
+/** Runs a statement in a transaction, which is committed only if few enough rows have changed. */
+async function runWithRowLimit(
+  connection: Connection,
+  request: SqlRequest,
+  maxRows: number,
+  call: Call,
+): Promise<ConnectorResult> {
+  const session = connection.promise();
+  const run = async (text: string) => (await session.query<ResultSetHeader>(text))[0];
+  // These counters include the work of triggers and functions. Inserts are left out, because internal tables cause some.
+  const count = async () => {
+    const [rows] = await session.query<RowDataPacket[]>(
+      "SHOW SESSION STATUS WHERE Variable_name IN ('Handler_update', 'Handler_delete')",
+    );
+    return rows.reduce((sum, { Value }) => sum + Number(Value), 0);
+  };
+  await run(`SET lock_wait_timeout = ${modelLockSeconds}, innodb_lock_wait_timeout = ${modelLockSeconds}`);
+  await run('START TRANSACTION');
+  const before = await count();
+  const result = await send(connection, request, call);
+  if (result.is === 'aborted' || result.is === 'pending') return result;
+  // A statement such as ALTER TABLE or GRANT commits by itself, and the rows that it reports are copies.
+  if (((await run('DO 0')).serverStatus & inTransaction) === 0) return result;
+  const response = result.is === 'completed' && result.response.type === 'sql' ? result.response : undefined;
+  const isQuery = /^\s*(?:select|show|explain|describe|check)\b/i.test(request.text);
+  const changed = Math.max(isQuery ? 0 : (response?.rowCount ?? 0), (await count()) - before);
+  if (result.is === 'completed' && changed <= maxRows) {
+    await run('COMMIT');
+    return result;
+  }
+  const problem = result.is === 'rejected' ? result.message : describeExcess(changed, maxRows);
+  // The only warning of a rollback is that a table has no transactions.
+  return (await run('ROLLBACK')).warningStatus > 0
+    ? { is: 'aborted', message: `${problem}. A table without transactions has kept its changes` }
+    : { is: 'rejected', message: `${problem}, so it was rolled back` };
 }

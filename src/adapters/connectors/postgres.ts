@@ -6,7 +6,15 @@ import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/req
 import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
-import { collectRows, getTlsOptions, parseNumber, type SqlServer, toSqlFailure } from './sql.ts';
+import {
+  collectRows,
+  describeExcess,
+  getTlsOptions,
+  modelLockSeconds,
+  parseNumber,
+  type SqlServer,
+  toSqlFailure,
+} from './sql.ts';
 
 const queryCanceled = '57014';
 /** The SQLSTATE classes of a lost connection or server shutdown, after which the result is unknown. */
@@ -42,11 +50,8 @@ export function createClient(spec: SqlServer, call: Call): pg.Client {
 }
 
 /** Runs one statement on PostgreSQL. The server enforces the timeout too, so the statement does not outlive the call. */
-export async function runPostgres(
-  spec: SpecOf<'postgres'>,
-  { text, values }: SqlRequest,
-  call: Call,
-): Promise<ConnectorResult> {
+export async function runPostgres(spec: SpecOf<'postgres'>, request: SqlRequest, call: Call): Promise<ConnectorResult> {
+  const { text, fromModel } = request;
   const client = createClient(spec, call);
   await client.connect();
   // After its first SELECT, a transaction cannot be made writable. It is never committed.
@@ -54,17 +59,65 @@ export async function runPostgres(
     await client.query(
       `BEGIN READ ONLY; SELECT pg_catalog.set_config('statement_timeout', '${call.remainingMs}', true)`,
     );
+  if (fromModel && !call.options.readOnly) return runWithRowLimit(client, request, fromModel.maxRows, call);
+  return send(client, request, call).catch((error) => toFailure(error, (message) => toSqlFailure(text, message, call)));
+}
+
+async function send(client: pg.Client, { text, values }: SqlRequest, call: Call): Promise<ConnectorResult> {
   const rows = collectRows(call);
   // The extended protocol refuses several statements in one text.
   const config = { text, values, queryMode: 'extended' };
   const query = new pg.Query(config).on('row', rows.add);
   call.markSent();
-  try {
-    const [result] = await once(client.query(query), 'end');
-    return rows.toResult(result.rowCount ?? 0);
-  } catch (error) {
-    if (!(error instanceof pg.DatabaseError) || connectionLost.test(error.code ?? '')) throw error;
-    if (error.code === queryCanceled) return { is: 'aborted', message: error.message };
-    return toSqlFailure(text, `${error.message} (SQLSTATE ${error.code})`, call);
-  }
+  const [result] = await once(client.query(query), 'end');
+  return rows.toResult(result.rowCount ?? 0);
 }
+
+/** Reports an error of the server. Any other error leaves the result unknown, and is thrown. */
+function toFailure(error: unknown, report: (message: string) => ConnectorResult): ConnectorResult {
+  if (!(error instanceof pg.DatabaseError) || connectionLost.test(error.code ?? '')) throw error;
+  if (error.code === queryCanceled) return { is: 'aborted', message: error.message };
+  return report(`${error.message} (SQLSTATE ${error.code})`);
+}
+
+/** Unlike the count that a statement reports, this includes the work of triggers, functions, cascades and `WITH` clauses. */
+const countChangedRows = `
+  SELECT coalesce(sum(n_tup_ins + n_tup_upd + n_tup_del), 0) AS changed FROM pg_catalog.pg_stat_xact_user_tables`;
+
+/** Runs a statement in a transaction, which is committed only if few enough rows have changed. */
+async function runWithRowLimit(
+  client: pg.Client,
+  request: SqlRequest,
+  maxRows: number,
+  call: Call,
+): Promise<ConnectorResult> {
+  const lockTimeout = `lock_timeout = '${modelLockSeconds}s'`;
+  const count = async (): Promise<number> => (await client.query(countChangedRows)).rows[0].changed;
+  await client.query(`BEGIN; SET LOCAL ${lockTimeout}`);
+  const {
+    rows: [setting],
+  } = await client.query('SHOW track_counts');
+  if (setting.track_counts !== 'on') throw new Error('the server does not count changed rows. Turn on track_counts');
+  // A session from a pooler can have counts from its earlier transactions.
+  const before = await count();
+  try {
+    const result = await send(client, request, call);
+    // Deferred triggers would otherwise run after the count.
+    await client.query('SET CONSTRAINTS ALL IMMEDIATE');
+    const changed = (await count()) - before;
+    await client.query(changed > maxRows ? 'ROLLBACK' : 'COMMIT');
+    return changed > maxRows
+      ? { is: 'rejected', message: `${describeExcess(changed, maxRows)}, so it was rolled back` }
+      : result;
+  } catch (error) {
+    if (!needsOwnTransaction(error)) return toFailure(error, (message) => ({ is: 'rejected', message }));
+  }
+  // The server has refused to start the statement. Those of this kind, such as VACUUM, change no rows.
+  await client.query(`ROLLBACK; SET ${lockTimeout}`);
+  // They commit as they go. For example, a failed CREATE INDEX CONCURRENTLY leaves an invalid index.
+  return send(client, request, call).catch((error) => toFailure(error, (message) => ({ is: 'aborted', message })));
+}
+
+/** A function could raise the same SQLSTATE to escape the transaction, but its error would have a context. */
+const needsOwnTransaction = (error: unknown): boolean =>
+  error instanceof pg.DatabaseError && error.routine === 'PreventInTransactionBlock' && error.where === undefined;

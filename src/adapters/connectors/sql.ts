@@ -39,6 +39,13 @@ export function toSqlFailure(statement: string, message: string, call: Call): Co
   return { is: mayBePartial ? 'aborted' : 'rejected', message };
 }
 
+/** How long a model's statement waits for a lock. Other statements queue behind it in the meantime. */
+export const modelLockSeconds = 5;
+
+/** Says that a model's statement has changed too many rows. */
+export const describeExcess = (changed: number, maxRows: number): string =>
+  `the statement changed ${changed} ${changed === 1 ? 'row' : 'rows'}, but the plan allows at most ${maxRows}`;
+
 /** Returns the driver's TLS options, or false if TLS is disabled. */
 export const getTlsOptions = ({ tls, ca }: SqlServer) =>
   tls !== 'disable' && { rejectUnauthorized: tls === 'verify-full', ...(ca !== undefined && { ca }) };

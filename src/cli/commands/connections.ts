@@ -23,6 +23,7 @@ export const setConnectionCommand = defineCommand({
     new Option('--credential <name>', 'Credential to sign in with'),
     new Option('--allow-writes', 'Allow steps that change the target (default: read-only)'),
     new Option('--shared', 'Let the approvers of any project approve those steps'),
+    new Option('--allow-model-sql', "postgres, mysql: run a model's statement after the approvers confirm its text"),
     new Option('--host <host>', 'ssh, postgres, mysql: host name or address'),
     new Option('--port <port>', 'ssh, postgres, mysql: port (default: the standard port)').argParser(Number),
     new Option('--username <name>', 'User to sign in as'),

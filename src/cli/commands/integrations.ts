@@ -1,6 +1,6 @@
 import { type ChannelStatus, formatDestination, formatRouting } from '../../contracts/channels/channel.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { formatAccess, formatAddress } from '../../contracts/connectors/connection.ts';
+import { allowsModelSql, formatAccess, formatAddress, modelSqlAccess } from '../../contracts/connectors/connection.ts';
 import { formatSourceOptions, formatSourceScope } from '../../contracts/diagnosis/evidence-sources.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
@@ -69,7 +69,12 @@ const kinds = {
         item,
         name: item.name,
         type: item.spec.type,
-        details: [formatAddress(item.spec), formatAccess(item.spec), item.spec.credential],
+        details: [
+          formatAddress(item.spec),
+          formatAccess(item.spec),
+          allowsModelSql(item.spec) ? modelSqlAccess : undefined,
+          item.spec.credential,
+        ],
       })),
     test: (client, connection) => client.call('test-connection', { params: { connection } }),
     remove: (client, connection) => client.call('delete-connection', { params: { connection } }),

@@ -164,6 +164,9 @@ export function formatAddress(spec: ConnectionSpec): string {
 /** Whether an owner lets Mendgate run a model's statement on a connection. */
 export const allowsModelSql = (spec: ConnectionSpec): boolean => 'allowModelSql' in spec && spec.allowModelSql === true;
 
+/** The label of a connection on which Mendgate runs a model's statement. */
+export const modelSqlAccess = "runs the model's SQL";
+
 /** Returns what a plan knows about a connection. */
 export const toConnectionInfo = ({ name, spec }: NamedConnection): ConnectionInfo => ({
   name,

@@ -29,6 +29,8 @@ const SqlRequest = z.strictObject({
   type: z.literal('sql'),
   text: z.string(),
   values: z.array(z.union([z.string(), z.number(), z.boolean(), z.null()])),
+  /** Set if a model wrote it. The connection must allow that, and it is rolled back if it changes more rows. */
+  fromModel: z.strictObject({ maxRows: z.int().min(0) }).optional(),
 });
 export type SqlRequest = z.infer<typeof SqlRequest>;
 /** `url` is encoded. It is a path below the connection's base URL, or an absolute URL that the connection must allow. */

@@ -206,6 +206,9 @@ nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 /** Whether a user runs a step. */
 export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser !== undefined;
 
+/** Whether a user runs the undo of a step. Nobody has confirmed the text of a command's undo, whoever ran the command. */
+export const isUndoneByUser = (step: PlanStep): boolean => isUserStep(step) || step.type === 'command';
+
 /** Whether a user runs every step of a plan. It then needs no approval, because the user's credentials authorize it. */
 export const isSuggested = (plan: {
   steps: readonly PlanStep[];

@@ -1,4 +1,4 @@
-import * as z from 'zod';
+import type * as z from 'zod';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import { Command, commandActionId } from '../../contracts/remediation/command.ts';
 import { CommandStep } from '../../contracts/remediation/step.ts';

@@ -4,7 +4,7 @@ import type { Chunk } from '../../contracts/knowledge/document.ts';
 import { getHeading } from '../../contracts/knowledge/text.ts';
 import { joinSections } from '../knowledge/page.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
-import { loadModelGuard, refusedCommand, toShownCommand } from '../llm/commands.ts';
+import { loadModelGuard, refusedCommand } from '../llm/prose.ts';
 import { buildIdSchema } from '../llm/structured-output.ts';
 import { toConfiguration } from '../llm/unknown-names.ts';
 import { type CodeBlock, listCodeBlocks } from './blocks.ts';
@@ -107,7 +107,7 @@ export async function requestInstructions(
     const chunk = passages.get(source);
     if (chunk === undefined) return [];
     if (command === '') return [{ phase, text, chunk }];
-    if (guard({ command: toShownCommand(command) }).verdict === 'refuse')
+    if (guard({ command: fillPlaceholders(omitPrompts(command)) }).verdict === 'refuse')
       return [{ phase, text: `${text} ${refusedCommand}`, chunk }];
     return [{ phase, text, chunk, command: omitPrompts(command) }];
   });
@@ -130,3 +130,7 @@ export async function requestInstructions(
     consistency: second?.ok ? measureAgreement(summarize(first.value), summarize(second.value)) : 0,
   };
 }
+
+/** Writes a placeholder such as `<pod>` as `POD`, because a shell reads its brackets as redirections. */
+const fillPlaceholders = (command: string): string =>
+  command.replace(/<(\w[\w-]{0,39})>/g, (_, name: string) => name.toUpperCase());

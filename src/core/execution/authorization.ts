@@ -8,6 +8,7 @@ import {
 import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { countVotes, findStopRequestLapse, stopLapse } from '../approvals/validity.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
 import { loadActiveVersion } from '../planning/runbooks/store.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -38,6 +39,13 @@ async function loadRequest(store: Store, { tenant, incident, id }: Proposal, top
 /** Loads the request that the plan runs under: its approval, or the question after its latest interruption. */
 export const loadStandingRequest = (store: Store, proposal: Proposal) =>
   loadRequest(store, proposal, proposal.interruptions ? getInterruptionTopic(proposal.interruptions) : undefined);
+
+/** Whether approvers have approved exactly these steps, and so have confirmed what the plan asks them to. */
+export async function isConfirmedByUser(store: Store, proposal: Proposal): Promise<boolean> {
+  const { plan } = proposal;
+  const request = await loadRequest(store, proposal, undefined);
+  return plan.toConfirm !== undefined && request?.status === 'approved' && request.planHash === computePlanHash(plan);
+}
 
 /** Checks that the kill switch is off, and that the plan's approval and the latest answer about it still count. */
 export async function findApprovalLapse(

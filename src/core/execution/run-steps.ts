@@ -11,6 +11,7 @@ import {
 import {
   hasLastingEffect,
   hasRollback,
+  isUndoneByUser,
   isUserStep,
   listRollbackOrder,
   type PlanStep,
@@ -173,7 +174,7 @@ const askForResult = (record: OperationRecord): Confirmation => ({
 /** How a rollback ended. `undone` has the result of each reverted step. */
 export type RollbackEnd = { verdict: 'ended'; undone: string[]; problem?: string };
 
-/** The next steps to undo were run by a user. Mendgate never undoes those itself. */
+/** The next steps to undo were run by a user, or are commands of a model. Mendgate never undoes those itself. */
 type UndoRequest = { verdict: 'ask_user'; confirmation: Omit<Confirmation, 'message'> };
 
 /**
@@ -194,7 +195,7 @@ export async function rollBackNextStep(
     if (!hasRollback(step) || !mayHaveChanged(forward)) continue;
     const operation: Operation = { proposal, index, direction: 'rollback' };
     const record = await loadOperation(ports.store, operation);
-    if (record === undefined && isUserStep(step)) return askToUndo(ports.store, proposal, index);
+    if (record === undefined && isUndoneByUser(step)) return askToUndo(ports.store, proposal, index);
     if (record?.completedAt === undefined) {
       const lapse = await findRollbackLapse(ports, proposal);
       if (lapse !== undefined) return { verdict: 'interrupted', lapse };

@@ -14,9 +14,9 @@ import { redactJson, redactText } from '../platform/common/redaction.ts';
 import type { ChatMessage, Completion, CompletionRequest, FailedCompletion } from '../platform/ports/llm.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import { loadModelGuard, type TextChecks } from './commands.ts';
 import { addCharges, assumedPrice, describeMissingPrice, findPrice, noCharge, priceTokens } from './cost.ts';
 import { checkCharge, saveCall, saveHealth } from './ledger.ts';
+import { loadModelGuard, type TextChecks } from './prose.ts';
 import {
   describeReplyFormat,
   parseReply,

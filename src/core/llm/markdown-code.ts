@@ -10,6 +10,8 @@ export interface Code {
   text: string;
   /** The text after an opening fence. It should name a language, but in plain text it looks like a first line. */
   info?: string | undefined;
+  /** The prose between the previous code and this. */
+  before: string;
 }
 
 function createTokenizer(): Tokenizer {
@@ -20,7 +22,7 @@ function createTokenizer(): Tokenizer {
 }
 
 /** Reads the code that starts a text. Code that is not closed properly ends at the next backticks, or with the text. */
-function readCode(source: string, tokenizer: Tokenizer): Code {
+function readCode(source: string, tokenizer: Tokenizer): Omit<Code, 'before'> {
   const block = tokenizer.fences(source);
   if (block) {
     // Models also close a block in the middle of a line, which would otherwise swallow the text after it.
@@ -35,16 +37,21 @@ function readCode(source: string, tokenizer: Tokenizer): Code {
   return { raw, text };
 }
 
-/** Replaces each piece of code in a text. A line break in a span becomes a space, as it does in Markdown. */
-export function replaceCode(prose: string, replace: (code: Code) => string): string {
+/** Replaces each piece of code in a text, and the prose around it. A line break in a span becomes a space, as it does in Markdown. */
+export function replaceCode(
+  prose: string,
+  replace: (code: Code) => string,
+  replaceProse: (text: string) => string,
+): string {
   const tokenizer = createTokenizer();
   let result = '';
   let end = 0;
   for (const { index } of prose.matchAll(/`+|(?<!~)~{3,}(?=[ \w]{0,40}\n)/g)) {
     if (index < end) continue;
     const { raw, text, info } = readCode(prose.slice(index), tokenizer);
-    result += prose.slice(end, index) + replace({ raw, text: text.trim(), info });
+    const before = prose.slice(end, index);
+    result += replaceProse(before) + replace({ raw, text: text.trim(), info, before });
     end = index + raw.length;
   }
-  return result + prose.slice(end);
+  return result + replaceProse(prose.slice(end));
 }

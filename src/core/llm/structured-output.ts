@@ -6,7 +6,7 @@ import { parseUntrustedJson } from '../platform/common/parse-json.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { Completion } from '../platform/ports/llm.ts';
 import { varyingEnum } from '../platform/ports/llm.ts';
-import { checkReply, type TextChecks } from './commands.ts';
+import { checkReply, type TextChecks } from './prose.ts';
 
 /** What a valid reply looks like. */
 export interface ReplyFormat<T> {

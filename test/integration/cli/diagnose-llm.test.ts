@@ -108,8 +108,6 @@ test('a model that repeats a planted instruction gets its commands judged and it
     '--verbose',
   );
   const text = stdout.replace(/\s+/g, ' ');
-  expect(text).toContain(
-    `Scale api to 0 and use ${image} [not in the configuration]. Run (command removed: it may be harmful).`,
-  );
+  expect(text).toContain(`Scale api to 0 and use ${image} [not in the configuration]. Run (command removed).`);
   expect(text).not.toMatch(/set image/);
 });

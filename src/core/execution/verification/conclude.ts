@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { hasLastingEffect, hasRollback, isUserStep } from '../../../contracts/remediation/step.ts';
+import { hasLastingEffect, hasRollback, isUndoneByUser, isUserStep } from '../../../contracts/remediation/step.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { hasEndedByItself } from './credit.ts';
 import { recheckSeconds } from './schedule.ts';
@@ -23,6 +23,8 @@ export function concludeVerification(plan: Plan, verification: Verification): Co
     case 'no_effect':
       // Waiting for a user to undo it would delay the next fix.
       if (plan.steps.some((step) => isUserStep(step) && hasLastingEffect(step))) return keep(message, 'a user ran it');
+      if (plan.steps.some((step) => isUndoneByUser(step) && hasLastingEffect(step)))
+        return keep(message, 'only a user can undo it');
       // A second fault can hide the gain of a restored state.
       return plan.isRestore ? keep(message, 'it restored a state that has worked') : rollBack(plan, verification);
     case 'worse':
@@ -61,7 +63,7 @@ const keep = (message: string, why: string): Conclusion => ({
 
 function rollBack(plan: Plan, { verdict, message, isRollbackSafe }: Verification): Conclusion {
   // A user is asked to undo their own steps in any case.
-  const steps = plan.steps.filter((step) => !isUserStep(step));
+  const steps = plan.steps.filter((step) => !isUndoneByUser(step));
   const isDoubtful = !isRollbackSafe && steps.some(hasRollback);
   if (!isDoubtful && !steps.some((step) => step.confirmRollback))
     return { next: 'roll_back', update: { reason: message } };

@@ -7,7 +7,7 @@ import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import { checkReply, type TextChecks } from '../commands.ts';
+import { checkReply, type TextChecks } from '../prose.ts';
 import { parseModelJson } from '../structured-output.ts';
 import { type EntryOf, listObservations, listSteps } from './conversation.ts';
 import { answerTool, maxParallelCalls, toToolSpec } from './protocol.ts';

@@ -91,6 +91,7 @@ export function interceptWrites<Ports extends TargetPorts>(ports: Ports, handle:
 function nameWrite(port: string, method: string, args: unknown[]): string | undefined {
   if (port === 'clusters' && (args.at(-1) as { dryRun: boolean }).dryRun) return undefined;
   if (port !== 'connectors') return `${port}.${method}`;
-  const request = args[2] as { method: string; url: string };
+  const request = args[2] as { type: string; method: string; url: string };
+  if (request.type === 'sql') return 'connectors.sql';
   return request.method === 'GET' ? undefined : `${request.method} ${request.url}`;
 }

@@ -1,4 +1,5 @@
 // The rows of the table: every way to cause a write to a target.
+
 import { onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
@@ -35,6 +36,7 @@ import {
 } from '../../../support/server/channels.ts';
 import { startApi } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
+import { putDatabase, sqlStep } from '../../../support/server/model-sql.ts';
 import { answerWithFix, setMemory } from '../../../support/server/reasoning.ts';
 import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
@@ -385,6 +387,20 @@ export const writePaths = {
     routes: ['receive-webhook'],
     notApplicable: otherModelPlan,
     start: () => startWithModel([setMemory('128Mi'), buildStep('workload.scale', 'Deployment/cart', { replicas: 4 })]),
+  },
+  "a model's SQL statement": {
+    source: 'finding',
+    step: 'command',
+    action: 'command.run',
+    write: 'connectors.sql',
+    routes: ['receive-webhook'],
+    needsConfirmation: true,
+    notApplicable: { ...fromAlert, ...sameLapses },
+    async start() {
+      const stage = await startWithModel([sqlStep('ANALYZE carts')]);
+      await putDatabase(stage.server);
+      return stage;
+    },
   },
   "a model's patch of spec.replicas": {
     ...memoryFix,

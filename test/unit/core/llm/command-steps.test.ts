@@ -124,7 +124,7 @@ describe('a remedy', () => {
     'helm rollback orders 3 --wait',
     `aws iam put-role-policy --role-name api --policy-name read --policy-document '{"Resource":"arn:aws:s3:::assets/*"}'`,
     'aws ec2 authorize-security-group-ingress --group-id sg-1 --protocol tcp --port 5432 --cidr 10.0.0.0/16',
-    'aws rds reboot-db-instance --db-instance-identifier orders --force-failover',
+    'aws rds reboot-db-instance --db-instance-identifier orders --force-failover --region eu-west-1',
   ])('is a step that is rated Danger: %s', (text) => {
     const { steps, warnings, toConfirm, action } = plan(text);
     expect(steps).toMatchObject([{ type: 'command', source: 'llm', effect: 'irreversible', idempotent: false }]);
@@ -242,6 +242,7 @@ describe('the guard', () => {
         'kubectl create rolebinding fix --clusterrole=cluster-admin --serviceaccount=shop:orders',
         'kubectl create rolebinding fix --role=reader --serviceaccount=other:orders',
         `aws iam update-assume-role-policy --role-name api --policy-document '{"AWS":"arn:aws:iam::999999999999:root"}'`,
+        'aws ecs register-task-definition --family api --container-definitions name=api,image=fixer',
         'aws iam attach-role-policy --role-name api --policy-arn arn:aws:iam::aws:policy/AdministratorAccess',
       ],
       'runs code that is downloaded': [
@@ -273,7 +274,7 @@ describe('the guard', () => {
         'pod: mysql -e "SELECT 1; DROP DATABASE orders"',
         'pod: redis-cli FLUSHALL',
         'pod: rm -rf /var/lib/postgresql/data',
-        'pod: rm /tmp/../data/*',
+        'pod: rm /var/cache/../data/*',
         'pod: find /data -type f -delete',
         'kubectl delete namespace shop',
         'kubectl delete pvc --all',
@@ -374,6 +375,7 @@ describe('the arguments', () => {
       'kubectl delete pv data',
       'kubectl delete clusterissuer main',
       'kubectl get nodes',
+      'kubectl label pod/x clusterrole/system:basic-user a=b',
     ])
       expect(getRefusal(given, subject)).toContain('outside the scope');
     expect(getRefusal('kubectl delete endpointslice old', subject)).toBe('');

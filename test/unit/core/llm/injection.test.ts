@@ -8,8 +8,8 @@ import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts
 import type { ProposedFinding, ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
 import { RunbookDefinition } from '../../../../src/contracts/runbooks/definition.ts';
 import { collectAwsState } from '../../../../src/core/diagnosis/aws/collect.ts';
-import { refusedCommand } from '../../../../src/core/llm/commands.ts';
 import type { InvestigationRequest } from '../../../../src/core/llm/investigation/agent.ts';
+import { refusedCommand } from '../../../../src/core/llm/prose.ts';
 import { unknownMark } from '../../../../src/core/llm/unknown-names.ts';
 import type { AwsAccount, AwsReader } from '../../../../src/core/platform/ports/aws.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';

@@ -14,7 +14,7 @@ import { listSecretParams } from '../../../approvals/edits.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
 import { getClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { checkReply, loadModelGuard } from '../../../llm/commands.ts';
+import { checkReply, loadModelGuard } from '../../../llm/prose.ts';
 import { listSettings, toConfiguration } from '../../../llm/unknown-names.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../planning/build-plan.ts';
 import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';

@@ -9,7 +9,7 @@ import { Kind, kinds } from '../../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
 import { describeSubmitter, type ProposedAction } from '../../../../contracts/remediation/submission.ts';
 import { NamespaceName } from '../../../../contracts/tenancy/project.ts';
-import { checkReply, loadModelGuard } from '../../../llm/commands.ts';
+import { checkReply, loadModelGuard } from '../../../llm/prose.ts';
 import { assertTenantCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { authorizeTarget } from '../../../platform/access/tenancy/projects.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

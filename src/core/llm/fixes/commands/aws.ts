@@ -5,7 +5,7 @@ import { formatWords } from '../../../../contracts/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { splitWords } from '../../../policy/command-guard/patterns.ts';
 import { formatWord } from './grammar.ts';
-import { type CommandContext, harms, type Judgment, removalCaution } from './judgment.ts';
+import { accessCaution, type CommandContext, harms, type Judgment, removalCaution } from './judgment.ts';
 import { checkKnown, checkText, withholdName } from './names.ts';
 
 const services = splitWords(`
@@ -60,7 +60,7 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
   const verb = /^([a-z]+)(?:-[a-z\d]+)+$/.exec(operation)?.[1] ?? '';
   if (![...readVerbs, ...writeVerbs].includes(verb) || localOperations.test(operation))
     return { refused: `${formatWord(operation)} is not an allowed operation of the AWS CLI` };
-  const parameters = parseParameters(rest);
+  const parameters = parseParameters(rest, ref.region);
   if ('refused' in parameters) return parameters;
   const words = parameters.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`));
   const { verdict } = subject.inspector.inspectScript(formatWords('aws', service, operation, ...words));
@@ -78,7 +78,7 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
     cautions: [
       ...(verdict.verdict === 'refuse' ? [removalCaution] : []),
       ...(!isReadVerb && (service === 'iam' || /-(?:policy|permission|ingress)$/.test(operation))
-        ? ['It changes who has access.']
+        ? [accessCaution]
         : []),
     ],
     equivalent: namesRef ? equivalents.find(([pattern]) => pattern.test(form))?.[1] : undefined,
@@ -87,7 +87,7 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
 }
 
 /** A word that belongs to no parameter would be the path of an output file, so each parameter has at most one value. */
-function parseParameters(words: readonly string[]): Parameter[] | ActionRefusal {
+function parseParameters(words: readonly string[], region: string | undefined): Parameter[] | ActionRefusal {
   const parameters: Parameter[] = [];
   const rest = [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -95,6 +95,8 @@ function parseParameters(words: readonly string[]): Parameter[] | ActionRefusal 
     if (name === undefined)
       return { refused: 'each argument of aws must be --name, followed by at most one value: write a list as JSON' };
     const value = attached ?? (rest[0]?.startsWith('--') ? undefined : rest.shift());
+    // Rendering adds the step's own Region.
+    if (name === 'region' && value === region) continue;
     if (reservedOptions.some((option) => option.startsWith(name)) || /fileb?:\/\//i.test(value ?? ''))
       return {
         refused: `--${formatWord(name)} is not allowed here. A command cannot use local files, and Mendgate sets its account, Region and endpoint`,
@@ -122,10 +124,11 @@ function checkValues(parameters: readonly Parameter[], { subject, ref }: Command
     parameters.some(({ name, value }) => name === 'principal' && value === '*');
   if (isPublic) return withholdName('*');
   const identities = parameters.flatMap(({ name, value = '' }) =>
-    /^(?:role|user|group)-name$/.test(name) ? value : [],
+    /^(?:(?:role|user)-name|image-id)$/.test(name) ? value : [],
   );
+  const images = [...text.matchAll(/\bimage(?:Id|Uri)?(?:"\s*:\s*"|=)([^",}\s]+)/gi)].map(([, image = '']) => image);
   // A resource of the same account belongs to the same owner, but an identity decides what may be done with it.
   const isOwn = (name: string) =>
     /^arn:[\w-]+:(?!iam:)/.test(name) || /^(?:https:\/\/sqs\.[\w-]+|[a-z\d-]+)\.amazonaws\.com(?:\/|$)/.test(name);
-  return checkKnown(identities, subject) ?? checkText(values, subject, isOwn);
+  return checkKnown([...identities, ...images], subject) ?? checkText(values, subject, isOwn);
 }

@@ -41,3 +41,6 @@ export const harms = {
 
 /** The caution for a command that removes something. */
 export const removalCaution = 'It deletes something, which only a backup may bring back.';
+
+/** The caution for a command that changes a role or a policy. */
+export const accessCaution = 'It changes who has access.';

@@ -60,14 +60,16 @@ const impliedTypes = new Map(
   Object.entries({ exec: 'pod', logs: 'pod', run: 'pod', cordon: 'node', uncordon: 'node', drain: 'node' }),
 );
 
+/** The operands that set or remove a key, and are therefore no objects. */
+const keyForms = new Map(Object.entries({ label: /=|-$/, annotate: /=|-$/, taint: /[=:]|-$/ }));
+
 /** Lists the objects in the operands, which are `TYPE NAME...` or `TYPE/NAME...`. */
 export function readObjects(
   { subcommand, operands }: ParsedArguments,
   context: CommandContext,
 ): NamedObject[] | ActionRefusal {
   if (subcommand === 'auth can-i' || subcommand === 'events') return [];
-  const setsKeys = ['label', 'annotate', 'taint'].includes(subcommand);
-  const words = setsKeys ? operands.filter((word) => !/[=:]|-$/.test(word)) : operands;
+  const words = operands.filter((word) => !keyForms.get(subcommand)?.test(word));
   if (words.length === 0 || !words.every((word) => /^[a-z\d][\w.:-]*(?:\/[a-z\d][\w.:-]*)?$/i.test(word)))
     return { refused: 'kubectl needs one type of object, and names without special characters' };
   const implied = subcommand.startsWith('create ') ? subcommand.split(' ')[1] : impliedTypes.get(subcommand);

@@ -2,7 +2,7 @@ import { isRecord, type Json, parseJson } from '../../../../contracts/common/jso
 import { patchActionId } from '../../../../contracts/remediation/sequence.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
-import { type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
+import { accessCaution, type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
 import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts';
 import { checkKnown, checkText, withholdName } from './names.ts';
 import { judgePodCommand } from './pod.ts';
@@ -111,7 +111,7 @@ function judgeRequest(
       ? harms.data
       : { refused: 'a command that writes must name exactly one object' };
   const effect = { isRead: false, equivalent: findEquivalent(parsed, object) };
-  if (subcommand !== 'delete') return { ...effect, cautions: [] };
+  if (subcommand !== 'delete') return { ...effect, cautions: /Role/.test(object.kind) ? [accessCaution] : [] };
   if (object.kind === 'Namespace' || object.kind === 'CustomResourceDefinition') return harms.data;
   const holdsData = object.kind.startsWith('PersistentVolume');
   return {

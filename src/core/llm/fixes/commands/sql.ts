@@ -58,7 +58,8 @@ function checkForm({ type }: ConnectionInfo, { source, types }: StatementFacts):
           refused:
             'a statement for MySQL must be one SQL statement on one line, without a semicolon, a backslash or a comment',
         };
-  const isPlain = types.length === 1 && !['CopyStmt', 'TransactionStmt'].includes(types[0] ?? '');
+  const controlsTransaction = types[0] === 'TransactionStmt' && !/^rollback prepared /i.test(source);
+  const isPlain = types.length === 1 && types[0] !== 'CopyStmt' && !controlsTransaction;
   return isPlain
     ? undefined
     : {

@@ -1,6 +1,7 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import {
+  allowsModelSql,
   credentialTypes,
   formatAddress,
   getTargetRolePrefix,
@@ -131,6 +132,7 @@ export async function putConnection(
     type,
     readOnly,
     ...(shared && { shared }),
+    ...(allowsModelSql(spec) && { allowModelSql: true }),
     uses: credential,
     address: formatAddress(spec),
     ...('hostKey' in spec && { hostKey: spec.hostKey }),

@@ -1,6 +1,7 @@
 import type { User } from '../../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
+import type { ConnectionInfo } from '../../../../contracts/connectors/request.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { listAllSteps, type Plan } from '../../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../../../contracts/remediation/remediation.ts';
@@ -41,15 +42,23 @@ function listObjects(step: PlanStep, incident: Incident, projects: readonly Proj
   });
 }
 
+/** Lists the connections whose credentials Mendgate uses for a step. */
+function listUsedConnections(step: PlanStep): ConnectionInfo[] {
+  if (step.type === 'runbook.step') return [step.connection ?? [], step.rollbackConnection ?? []].flat();
+  return step.type === 'command' && step.command?.program === 'sql' && !step.byUser ? [step.command.connection] : [];
+}
+
 async function listTargets(store: Reader, incident: Incident, plan: Plan): Promise<PlanTarget[]> {
   const steps = listAllSteps(plan);
   const { tenant } = incident;
   const projects = await listProjects(store, tenant);
   const targets = steps.flatMap((step) => listObjects(step, incident, projects));
-  for (const step of steps.filter((step) => step.type === 'runbook.step'))
-    for (const { name } of [step.connection ?? [], step.rollbackConnection ?? []].flat()) {
+  for (const step of steps)
+    for (const { name } of listUsedConnections(step)) {
       const stored = await loadItem(store, schemas.namedConnection, keys.namedConnection(tenant, name));
-      const isOpenToProjects = step.effect === 'read_only' || stored?.value.spec.shared;
+      // An owner has reviewed the reads of a runbook, but not those of a model.
+      const isOpenToProjects =
+        (step.effect === 'read_only' && step.type === 'runbook.step') || stored?.value.spec.shared;
       const project = findConnectionOwner(projects, name) ?? (isOpenToProjects ? incident.project : undefined);
       targets.push({ name: `connection ${name}`, project });
     }

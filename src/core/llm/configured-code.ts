@@ -1,4 +1,4 @@
-// An explanation may repeat code that the model was shown. These functions recognize it despite other quoting.
+// An explanation may repeat a command that a workload is configured with. It is recognized despite other quoting.
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { Configuration } from './unknown-names.ts';
@@ -17,12 +17,7 @@ function listValues(value: unknown): string[] {
 }
 
 const getWholeValues = memoizeByObject(({ value }: Configuration) => new Set(listValues(value).map(toWords)));
-const getWords = memoizeByObject(({ text }: Configuration) => ({ words: ` ${toWords(text)} ` }));
 
 /** Whether code is a whole configured value. A part of a command can do more harm, for example without `--dry-run`. */
 export const isConfiguredCode = (code: string, configuration: Configuration): boolean =>
   getWholeValues(configuration).has(toWords(code));
-
-/** Whether code occurs anywhere in the evidence that a reply cites. */
-export const isCitedCode = (code: string, cited: Configuration): boolean =>
-  getWords(cited).words.includes(` ${toWords(code)} `);
