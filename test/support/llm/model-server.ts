@@ -88,7 +88,9 @@ export async function startWithModel({
     ...cluster,
     async patch(ref, operations, options) {
       const refusal = refuse(JSON.stringify(operations));
-      if (refusal) throw new MendgateError('Forbidden', refusal, 'Nothing was changed.');
+      // The adapter tells an admission denial from a missing permission.
+      const code = String(refusal).startsWith('admission') ? 'Unprocessable' : 'Forbidden';
+      if (refusal) throw new MendgateError(code, refusal, 'Nothing was changed.');
       return cluster.patch(ref, operations, options);
     },
   });
