@@ -84,7 +84,17 @@ test('an owner follows the guide "Set up a team" in the console', async () => {
   await click('Test ops');
   await expect.poll(() => slack.received.map(({ body }) => body.channel), { timeout: 60_000 }).toContain('C100');
   expect(await server.get('/api/v1/channels/ops')).toMatchObject({
-    spec: { events: ['approval_requested', 'review', 'auto_approved', 'action_required', 'escalated'] },
+    spec: {
+      events: [
+        'approval_requested',
+        'review',
+        'auto_approved',
+        'policy_overridden',
+        'action_required',
+        'no_action',
+        'escalated',
+      ],
+    },
   });
   await see('1 dead letter');
   await inspect('integrations');
