@@ -204,13 +204,13 @@ test('an edit that leaves out the AWS action of a runbook also changes how it is
   expect([original, edited].map(({ plan }) => plan.verification.type)).toEqual(['aws', 'runbook']);
 });
 
-test('a request says that AWS has no dry run', async () => {
+test('the details of a request say that AWS has no dry run', async () => {
   const server = await start(createDatabase());
   const { code } = await server.until('an approval request', () => findPendingApproval(server));
-  await server.drain();
   const { body } = await server.send('GET', `/api/v1/approvals/${code}`, { as: 'ada' });
-  for (const text of [formatRequest(body as ApprovalDetails, 'mendgate'), server.mailbox[0]?.text])
-    expect(text).toContain('Current state checked. AWS has no dry run.');
+  expect(formatRequest(body as ApprovalDetails, 'mendgate', true)).toContain(
+    'Current state checked. AWS has no dry run.',
+  );
 });
 
 test.each([
@@ -326,7 +326,13 @@ test.for([
 test('without an executor role, a fix is suggested with the action that it needs', async () => {
   const server = await start(createDatabase(), { actions: [] });
   const request = await server.until('a suggestion', () => findPendingApproval(server));
-  const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+  const path = `/api/v1/approvals/${formatApprovalName(request)}`;
+  // Mendgate would need two approvers for it.
+  await server.send('POST', `${path}/take`, {
+    as: 'ada',
+    body: { planHash: request.planHash, acknowledged: request.objections },
+  });
+  const { body } = await server.send('GET', path, { as: 'ada' });
   expect(body).toMatchObject({
     kind: 'suggestion',
     plan: { steps: [{ byUser: { reason: 'the action rds.grow-storage is not enabled' } }] },

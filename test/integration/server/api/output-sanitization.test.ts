@@ -123,7 +123,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
   const before = await fetchAllRoutes(server, approvalRequest);
   for (const [path, text] of before) expectNoSecret(text, path);
   for (const path of ['/api/v1/approvals', '/api/v1/incidents/:incident']) {
-    expect(before.get(path)).toMatch(/"name":"DB_PASSWORD","value":"secret:redacted"/);
+    expect(before.get(path)).toMatch(/"name":"DB_PASSWORD","value":"<secret-\d>"/);
     expect(before.get(path)).toContain(approvalRequest.planHash);
   }
   for (const entry of server.published) expectNoSecret(formatEvent(entry, proposal, 'mendgate') ?? '', entry.event);
@@ -132,7 +132,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
   expect(server.mailbox).toHaveLength(2);
   const link = /\/decide#(\S+)/.exec(server.mailbox[0]?.text ?? '')?.[1];
   const opened = await server.send('POST', '/api/v1/links/open', { body: { link } });
-  expect(opened.bytes.toString()).toMatch(/"name":"DB_PASSWORD","value":"secret:redacted"/);
+  expect(opened.bytes.toString()).toMatch(/"name":"DB_PASSWORD","value":"<secret-\d>"/);
   expectNoSecret(opened.bytes.toString(), 'the approval link response');
 
   const decided = await server.decide(approvalRequest, {

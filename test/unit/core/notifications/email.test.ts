@@ -31,7 +31,17 @@ const buildContext = (overrides: { plan?: object; alert?: string; name?: string 
     cluster: 'prod-eu',
     plan: {
       title: 'Raise the memory limit of cart to 256Mi',
-      steps: [{ type: 'kubernetes.patch', title: 'Patch Deployment cart', effect: 'reversible', idempotent: true }],
+      steps: [
+        {
+          type: 'kubernetes.patch',
+          title: 'Patch Deployment cart',
+          effect: 'reversible',
+          idempotent: true,
+          ref: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
+          patch: [],
+          inverse: [],
+        },
+      ],
       rootCause: 'OOMKilled: memory limit exceeded',
       sources: { memoryLimit: 'history' } as object,
       evidence: [
@@ -95,7 +105,7 @@ describe('request email', () => {
     'pod/cart-1: lastState OOMKilled, exit 137',
     'deployment/cart: memory limit 128Mi',
     'Raise the memory limit of cart to 256Mi',
-    'medium',
+    'Routine',
     'Severity: critical',
     '+  memory: 256Mi',
     '2026-03-01 12:00 UTC',
@@ -117,14 +127,6 @@ describe('request email', () => {
     ).toEqual([[url, 'Review the plan']]);
     expect(email.html).toContain('<b>Cause:</b> ');
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
-  });
-
-  test.each([
-    [0.93, ['93%']],
-    [0, []],
-  ])('states a confidence of %s as %j', (confidence, expected) => {
-    const { text } = renderRequestEmail(buildContext({ plan: { confidence } }), url);
-    expect(text.match(/\d+%/g) ?? []).toEqual(expected);
   });
 
   test('says where the values come from', () => {

@@ -45,7 +45,7 @@ test.each([
 ])('that %j cannot be rolled back has the level %s', (names, level) => {
   const steps = names.map((title) => {
     const [type, kind] = title.split(' ');
-    return { type, title, ref: { ...target, kind }, effect: 'irreversible' } as PlanStep;
+    return { type, title, ref: { ...target, kind }, effect: 'irreversible', pods: [] } as unknown as PlanStep;
   });
   const notices = listNotices({ plan: { ...raiseMemory('estimate'), steps } });
   expect(notices).toMatchObject([{ level, title: 'Cannot be rolled back' }]);
