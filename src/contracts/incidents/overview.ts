@@ -166,8 +166,11 @@ export function listOverviewSections(
 }
 
 /** Lays out an overview for an email or a chat message. A message can be forged, so it never has a command. */
-export const listMessageSections = (overview: IncidentOverview) =>
-  listOverviewSections({ ...overview, next: { ...overview.next, commands: [] } });
+export function listMessageSections(overview: IncidentOverview) {
+  // Advice marks a command as code. A single word is only a name.
+  const text = overview.next.text.replace(/`[^`]*`/g, (code) => (code.includes(' ') ? '[command in Mendgate]' : code));
+  return listOverviewSections({ ...overview, next: { text, commands: [] } });
+}
 
 /** Slack allows 75 characters on a button. */
 const maxHostLength = 60;

@@ -3,7 +3,7 @@ import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { toChangeView } from '../../../../src/contracts/changes/report.ts';
 import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import type { Observation } from '../../../../src/contracts/diagnosis/observation.ts';
-import { listExternalLinks } from '../../../../src/contracts/incidents/overview.ts';
+import { listExternalLinks, listMessageSections } from '../../../../src/contracts/incidents/overview.ts';
 import { selectObservations } from '../../../../src/core/diagnosis/observations.ts';
 import { maxMessageChars } from '../../../../src/core/evidence/logs/entries.ts';
 import type { OverviewFacts } from '../../../../src/core/incidents/overview/facts.ts';
@@ -535,4 +535,11 @@ test("a model's statements say why, and are not repeated as the title or a capti
     evidence: [{ caption: 'From ConfigMap db' }, { caption: 'From logs of api' }],
   });
   expect(summarize(escalated({ diagnosis }, { canQuote: false })).why).toBe('Calls fail.');
+});
+
+test('a message leaves out the commands of the next step, and keeps names', () => {
+  const next = { text: 'Check `cart`, then `web`: `kubectl describe pod cart`.', commands: ['kubectl get pods'] };
+  expect(listMessageSections({ ...summarize(escalated({})), next }).slice(-1)).toEqual([
+    { label: 'Next', lines: ['Check `cart`, then `web`: [command in Mendgate].'] },
+  ]);
 });

@@ -55,7 +55,7 @@ const buildContext = (overrides: { plan?: object; alert?: string; name?: string 
       blastRadius: { workloads: 1, replicas: 2, services: [] as string[] },
       verification: { type: 'kubernetes' },
       ...overrides.plan,
-    } as ApprovalEmailContext['approvalRequest']['plan'],
+    } as unknown as ApprovalEmailContext['approvalRequest']['plan'],
   },
 });
 

@@ -42,7 +42,7 @@ export const kubeletCertificateInvalid = defineCause({
       recommendations: [
         {
           id: 'secret.rotate',
-          message: `Renew the kubelet serving certificate on ${view.name}: approve its pending request (kubectl get csr), or restart the kubelet`,
+          message: `Renew the kubelet serving certificate on ${view.name}: approve its pending request (\`kubectl get csr\`), or restart the kubelet`,
         },
       ],
     });
