@@ -23,6 +23,7 @@ import { createClusterState } from '../../../src/core/evidence/state/cluster-sta
 import { awsExecutor } from '../../../src/core/execution/executors/aws.ts';
 import type { ExecutionContext } from '../../../src/core/execution/executors/executor.ts';
 import { lookUpReferences } from '../../../src/core/planning/aws-references.ts';
+import { toSteps } from '../../../src/core/planning/build-plan.ts';
 import { redactStep } from '../../../src/core/platform/common/masking.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
@@ -88,7 +89,7 @@ async function planRestore(ref: AwsRef, change: () => Promise<unknown>): Promise
   const context = await collect(ref, diffSettings(after, before));
   const draft = revertChange.build({ fields: diffSettings(before, after) }, { ...context, guardrails });
   if ('refused' in draft) expect.unreachable(draft.refused);
-  return (draft.steps ?? []).map((step) => ({ ...step, source: 'history' }));
+  return toSteps(draft, 'history').filter((step) => step.type === 'aws.change');
 }
 
 const password = 'Zq81xLw0pTv4';

@@ -1,7 +1,9 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { describeSteps } from '../../../../src/contracts/decision/steps.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
@@ -54,6 +56,20 @@ async function setUp({
   await server.activate(runbook);
   return { api, server, fire: () => server.alert('QueueStuck', { queue: 'a/b?c' }) };
 }
+
+test('shows each step as a command, or as written if it needs the output of an earlier one', async () => {
+  const { server, fire } = await setUp();
+  await fire();
+  const { incident } = await server.nextRequest();
+  const { proposals } = IncidentDetails.parse(await server.call('GET', `incidents/${incident}`));
+  const [proposal = expect.unreachable()] = proposals;
+  expect(proposal.plan.location).toEqual({ context: 'demo', proposal: proposal.id });
+  expect(describeSteps(proposal).slice(-3)).toMatchObject([
+    { command: undefined, template: expect.stringMatching(/if steps.find.outputs.job == 0:\nPOST \/never/) },
+    { command: expect.stringMatching(/^curl .*\/pause /), undo: expect.stringMatching(/^curl .*\/resume /) },
+    { command: undefined, template: expect.stringContaining('steps.find.outputs.job + 1') },
+  ]);
+});
 
 test('runs a matching runbook without a cluster, and waits at each checkpoint', async () => {
   const clusters = { open: () => Promise.reject(new MendgateError('NotFound', 'no cluster', 'Add one.')) };
