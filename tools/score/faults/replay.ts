@@ -15,7 +15,7 @@ import type { ObservedAlert } from '../../../src/core/diagnosis/symptoms.ts';
 import { suggestFixes, toFindingRecord } from '../../../src/core/planning/suggestions.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { buildOfflinePlans } from '../../../src/runtime/local/offline-plans.ts';
-import { type Case, Family } from './case.ts';
+import { type Case, DefaultFamily } from './case.ts';
 import { type FirstScreen, judgeFirstScreen, type ScreenScore, toFirstScreen } from './first-screen.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
 import type { Manifest } from './manifests.ts';
@@ -28,7 +28,7 @@ import { classifyPlan, PlanAim } from './truth.ts';
 /** What the present code makes of a trial's evidence. */
 export interface Replay {
   id: string;
-  family: Family;
+  family: Case['family'];
   operator: string;
   /** The cause of the first finding. */
   cause: string | undefined;
@@ -191,7 +191,7 @@ export function formatReplays(replays: readonly Replay[]): string {
   ]);
   const header = ['Case', 'Operator', 'Right object', 'Plan', 'Aim', 'Plan in the trial', 'Recovered in the trial'];
   const aims = [...PlanAim.options, 'none'];
-  const totals = Family.options.map((family) => [
+  const totals = DefaultFamily.options.map((family) => [
     family,
     ...aims.map((aim) => replays.filter((replay) => replay.family === family && replay.aim === aim).length),
   ]);
