@@ -148,10 +148,11 @@ export function isBusy({ remediations, approvalRequests }: IncidentDetails): boo
 }
 
 /** Whether Mendgate is still measuring a plan, and so may yet report a recovery. */
-export const isMeasuring = ({ verifications = {}, operations }: IncidentDetails): boolean =>
+export const isMeasuring = ({ verifications = {}, operations, proposals }: IncidentDetails): boolean =>
   Object.entries(verifications)
-    // A suggested plan has its baseline measured before anybody runs it.
+    // A suggested plan has its baseline measured before anybody runs it, and a read never gets a verdict.
     .filter(([id]) => operations.some(({ proposal }) => proposal === id))
+    .filter(([id]) => !proposals.some((proposal) => proposal.id === id && isRead(proposal.plan)))
     .some(
       ([, { verdict, recheckUntil }]) =>
         verdict === 'pending' || (verdict === 'inconclusive' && recheckUntil !== undefined),
