@@ -129,6 +129,15 @@ read:
       - get
       - list
   - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - roles
+      - rolebindings
+      - clusterroles
+      - clusterrolebindings
+    verbs:
+      - list
+  - apiGroups:
       - argoproj.io
     resources:
       - applications
@@ -270,15 +279,6 @@ read:
       - get
       - list
   - apiGroups:
-      - rbac.authorization.k8s.io
-    resources:
-      - roles
-      - rolebindings
-      - clusterroles
-      - clusterrolebindings
-    verbs:
-      - list
-  - apiGroups:
       - ""
     resources:
       - pods/log
@@ -338,6 +338,13 @@ readClusterWide:
       - get
       - list
   - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - clusterroles
+      - clusterrolebindings
+    verbs:
+      - list
+  - apiGroups:
       - argoproj.io
     resources:
       - applications
@@ -385,13 +392,6 @@ readClusterWide:
       - gitrepositories
     verbs:
       - get
-      - list
-  - apiGroups:
-      - rbac.authorization.k8s.io
-    resources:
-      - clusterroles
-      - clusterrolebindings
-    verbs:
       - list
 groups:
   workloads:

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, onTestFinished, test } from 'vitest';
 import { type Route, type RouteId, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { formatLoginCode } from '../../../../src/contracts/auth/token.ts';
@@ -25,6 +26,7 @@ import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { enableEmailSignIn, readCookie } from '../../../support/server/sign-in.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
+import { inAssistantMode } from '../../../support/server/user-steps.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 
 const getRoute = (id: RouteId): Route => {
@@ -418,8 +420,20 @@ test('every route returns its declared response, and every change is audited', a
   await third.until('the incident to end', () => findEndedIncident(third));
   await erasure.call('run-incident-command', { incident: rejected.incident }, { body: { command: 'close' } });
   await erasure.call('erase-incident', { incident: rejected.incident }, { body: {}, status: 202 });
-  for (const id of [...controls.covered, ...erasure.covered]) covered.add(id);
-  for (const id of [...controls.audited, ...erasure.audited]) audited.add(id);
+  const assistant = await startTestServer({ config: inAssistantMode });
+  const userSteps = createValidatingClient(assistant);
+  const suggestion = await assistant.openApprovalRequest();
+  for (const id of ['take-steps', 'report-steps'] as const)
+    await userSteps.call(
+      id,
+      { approvalRequest: formatApprovalName(suggestion) },
+      { body: { planHash: suggestion.planHash } },
+    );
+
+  for (const client of [controls, erasure, userSteps]) {
+    for (const id of client.covered) covered.add(id);
+    for (const id of client.audited) audited.add(id);
+  }
 
   const uncovered = routes.map((route) => route.id).filter((id) => !covered.has(id));
   expect.soft(uncovered, 'add a call for each of these routes').toEqual([]);
