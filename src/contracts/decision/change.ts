@@ -4,9 +4,9 @@ import { simulatedClusterId } from '../deployment/simulation.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { getHost, hasVerification } from '../remediation/description.ts';
 import { describeInput, listAllSteps, type Plan } from '../remediation/plan.ts';
-import { targetsCluster } from '../remediation/step.ts';
+import { hasOnlyCommands, targetsCluster } from '../remediation/step.ts';
 import { describeSources } from '../remediation/value-source.ts';
-import { userStepHeadings } from './request.ts';
+import { getUserTask, userStepHeadings } from './request.ts';
 import { type Change, type Entry, type PlanContext, type Readers, type Section, toEntries } from './section.ts';
 import { describeSteps, hasOwnCommand, isAsking, isStale, type StepView, withholdCommands } from './steps.ts';
 
@@ -26,7 +26,7 @@ export function describeChange(context: PlanContext, readers: Readers): Omit<Sec
       ...listLocations(context),
       ...toEntries('Target', target.kind !== 'Runbook' && `${formatResource(target)}${container}`),
       ...(isUser ? [] : describeRunbook(plan)),
-      ...toEntries('Values', !plan.inputs && describeSources(plan.sources)),
+      ...toEntries('Values', !plan.inputs && !hasOnlyCommands(plan) && describeSources(plan.sources)),
       ...toEntries('Impact', describeImpact(plan)),
       ...describeUserSteps(context, steps, readers),
       ...(isUser ? describeSimulation(context) : []),
@@ -66,6 +66,12 @@ function describeUserSteps(context: PlanContext, steps: readonly StepView[], rea
   const reasons = [...new Set(own.flatMap(({ reason }) => reason ?? []))];
   const reason = reasons.length > 0 && `Mendgate does not run it, because ${reasons.join(', and because ')}.`;
   const check = hasVerification(context.plan) && 'Mendgate will check the result.';
+  if (getUserTask(context) === 'read')
+    return notice(
+      userStepHeadings.read,
+      'Run this yourself, and paste what it prints. The investigation then goes on.',
+      link,
+    );
   if (kind === 'suggestion') return notice(userStepHeadings.suggestion, 'Run this yourself.', check, reason, link);
   const numbers = (userSteps ? own.filter(({ asked }) => asked) : own).map(({ number }) => number);
   const names = `${numbers.length === 1 ? 'step' : 'steps'} ${numbers.join(', ')}`;

@@ -9,6 +9,7 @@ import { isAsking, isStale } from './steps.ts';
 /** The headings of the requests for steps that a user runs. Every screen and message starts with one. */
 export const userStepHeadings = {
   suggestion: 'Suggested fix, not applied',
+  read: 'Output needed',
   step: 'A step is left to you',
   undo: 'Undo needed',
 } as const;
@@ -17,7 +18,8 @@ export const userStepHeadings = {
 export function getUserTask({ kind, userSteps }: Pick<PlanContext, 'kind' | 'userSteps'>) {
   if (userSteps === undefined) return undefined;
   if (userSteps.direction === 'rollback') return 'undo';
-  return kind === 'suggestion' ? 'suggestion' : 'step';
+  if (kind !== 'suggestion') return 'step';
+  return userSteps.isRead ? 'read' : 'suggestion';
 }
 
 /** Names the state of a request, as the heading of a message about it. */

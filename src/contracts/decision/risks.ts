@@ -2,7 +2,7 @@ import { toSentence } from '../common/text.ts';
 import { hasVerification } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
-import { hasRollback, isIrreversible, isReadPlan, isSuggested, type PlanStep } from '../remediation/step.ts';
+import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../remediation/step.ts';
 import type { Readers } from './section.ts';
 import { type Entry, type PlanContext, toEntries } from './section.ts';
 import { hasOwnCommand } from './steps.ts';
@@ -60,7 +60,8 @@ function listObjections({ plan: { opinion, reverses }, policy, dryRun, objection
 }
 
 function listRollbackLimits({ plan, dryRun }: PlanContext): Entry[] {
-  const irreversible = plan.steps.filter(isIrreversible);
+  // The warning about a command says whether it has an undo.
+  const irreversible = plan.steps.filter((step) => isIrreversible(step) && step.type !== 'command');
   const titles = irreversible.map(({ title }) => title).join('; ');
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
   return [
@@ -83,7 +84,6 @@ function listFixLimits(plan: Plan): Entry[] {
     ...(lastingFix
       ? toEntries('Only a stopgap', `The cause remains. Lasting fix: ${toSentence(lastingFix)}`, warning)
       : toEntries('Only a mitigation', mitigation, info)),
-    ...toEntries('Only a read', isReadPlan(plan) && 'It fixes nothing. The LLM continues with its output.', info),
   ];
 }
 

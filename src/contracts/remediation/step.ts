@@ -215,9 +215,13 @@ export const isSuggested = (plan: {
   finalSteps?: readonly PlanStep[] | undefined;
 }): boolean => plan.steps.length > 0 && [...plan.steps, ...(plan.finalSteps ?? [])].every(isUserStep);
 
+/** Whether every step of a plan is a command, so that it has no diff. */
+export const hasOnlyCommands = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
+  steps.length > 0 && steps.every(({ type }) => type === 'command');
+
 /** Whether a plan only asks for what commands print. It is no fix, so it gets no verdict and uses up no attempt. */
 export const isReadPlan = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
-  steps.length > 0 && steps.every(({ type, effect }) => type === 'command' && effect === 'read_only');
+  hasOnlyCommands({ steps }) && steps.every(({ effect }) => effect === 'read_only');
 
 /** Leaves a step to a user. A step that is already a user's keeps its reason. */
 export const leaveToUser = <Step extends Pick<PlanStep, 'byUser'>>(step: Step, reason: string): Step => ({

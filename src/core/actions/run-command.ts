@@ -27,7 +27,7 @@ export const runCommand: Action<JudgedCommand> = {
   params: JudgedCommand,
   build: (judged, { target }) => ({
     title: judged.title,
-    solution: "Mendgate has no action for the LLM's command, so it has no diff and no dry run.",
+    solution: '',
     preview: '',
     writes: [],
     steps: [{ type: 'command', ...judged, source: 'llm', idempotent: false, writesBefore: 0 }],

@@ -68,7 +68,7 @@ function joinDrafts(drafts: ActionDraft[], writes: Write[], commands: CommandSte
   const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
   const summary = {
     title: drafts.map(({ title }) => title).join('; then '),
-    solution: [...new Set(drafts.map(({ solution }) => solution))].join(' '),
+    solution: [...new Set(drafts.map(({ solution }) => solution))].filter(Boolean).join(' '),
   };
   return {
     ...(writes.length === 0 && drafts[0] ? { ...drafts[0], ...summary } : toDraft(summary, writes)),

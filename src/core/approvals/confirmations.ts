@@ -1,4 +1,5 @@
 import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isReadPlan } from '../../contracts/remediation/step.ts';
 import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -19,7 +20,8 @@ export const deriveCurrentRequestId = ({
 /** Returns the steps that a proposal's current request asks a user to run, if it does. */
 export function getRequestedSteps({ plan, policy, confirmation }: Proposal): UserSteps | undefined {
   if (confirmation !== undefined) return confirmation.userSteps;
-  return policy?.verdict === 'suggest' ? { direction: 'forward', positions: [...plan.steps.keys()] } : undefined;
+  if (policy?.verdict !== 'suggest') return undefined;
+  return { direction: 'forward', positions: [...plan.steps.keys()], ...(isReadPlan(plan) && { isRead: true }) };
 }
 
 async function loadApproved(

@@ -17,7 +17,7 @@ import {
   type Target,
 } from '../../contracts/remediation/plan.ts';
 import { listCalls, patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
-import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
+import { hasOnlyCommands, hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import {
   attributeValues,
   isTrusted,
@@ -217,7 +217,8 @@ function assemblePlan(
   const weakLink = findWeakLink(analysis, release ?? suspect);
   const sentences = [
     draft.solution,
-    origin === 'llm' ? llmNotice : undefined,
+    // A command has no diff, and its step says who wrote it.
+    origin === 'llm' && !hasOnlyCommands({ steps }) ? llmNotice : undefined,
     call.reason,
     ...(otherFaults.length > 0 ? [`This plan alone may not restore ${object.name}.`, ...otherFaults] : []),
   ];
@@ -226,7 +227,7 @@ function assemblePlan(
     title: draft.title,
     rootCause: cause.title,
     evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
-    solution: sentences.filter((item) => item !== undefined).join(' '),
+    solution: sentences.filter(Boolean).join(' '),
     basis: describeBasis(analysis, manager, options.isSimulated),
     confidence: estimateConfidence({
       diagnosis: suspect?.confidence ?? analysis.confidence,

@@ -70,7 +70,7 @@ export const watchUserSteps = defineStep({
     const request = await loadItem(store, schemas.approvalRequest, key);
     const userSteps = getRequestedSteps(proposal);
     if (request === undefined || userSteps === undefined) {
-      await storeBaseline(ports, initial, now);
+      if (!userSteps?.isRead) await storeBaseline(ports, initial, now);
       return { verdict: 'wait' };
     }
     const { status, report } = request.value;
@@ -225,13 +225,9 @@ async function buildStart(
 ): Promise<Partial<Transition>> {
   const locks = await prepareLocks(store, context.proposal.value);
   const update = await buildRemediationUpdate(store, context, now, { status: 'running', reason: 'run by a user' });
-  const baseline = await requireItem(store, schemas.verification, getBaselineKey(context), 'baseline');
-  const started = ranAfter > baseline.value.startedAt ? postponeStart(baseline.value, ranAfter) : baseline.value;
-  return {
-    writes: [
-      ...update,
-      updateItem(schemas.verification, baseline, started),
-      ...('writes' in locks ? locks.writes : []),
-    ],
-  };
+  const writes = [...update, ...('writes' in locks ? locks.writes : [])];
+  const baseline = await loadItem(store, schemas.verification, getBaselineKey(context));
+  if (baseline !== undefined && ranAfter > baseline.value.startedAt)
+    writes.push(updateItem(schemas.verification, baseline, postponeStart(baseline.value, ranAfter)));
+  return { writes };
 }

@@ -119,6 +119,7 @@ function describeRequest(request: ApprovalRequestView, plan: Plan) {
   if (task !== undefined) {
     const texts = {
       suggestion: `Review ${namePlan(plan)}, and run it yourself.`,
+      read: `Run ${name}, which only reads, and paste its output.`,
       step: `Run your part of ${name}, so that the plan can continue.`,
       undo: `${confirmation?.chatMessage ?? ''} The request has the undo of ${name}.`.trim(),
     };
