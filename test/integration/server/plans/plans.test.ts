@@ -53,7 +53,7 @@ describe('a plan with several steps', () => {
     const server = await approvePlan(addPreparation, (cluster) => ({
       evict: async (...args) => (++attempts < 4 ? { blocked: 'disruption budget' } : cluster.evict(...args)),
     }));
-    expect(server.mailbox[0]?.text).toContain('3. Evict a pod (IRREVERSIBLE)');
+    expect(server.mailbox[0]?.text).toContain('3. Evict a pod (CANNOT BE UNDONE)');
     expect(await finish(server)).toMatchObject({ status: 'recovered' });
     expect(listWrites(server)).toEqual(['create Service', 'patch Service', 'evict Pod', 'patch Deployment']);
   });

@@ -28,9 +28,9 @@ test('the check of test servers and simulations reports a change of status that 
   onTestFinished(() => database.close());
   const listForbiddenTransitions = watchTransitions(database);
   const store = createSqliteStore(database);
-  for (const [rev, status] of ['open', 'closed', 'closed', 'running'].entries()) {
+  for (const [rev, status] of ['open', 'closed', 'closed', 'waiting'].entries()) {
     const item = { pk: 'incident', sk: 'META', type: schemas.incident.type, v: 1, rev: rev + 1, body: { status } };
     await store.write([{ put: item, when: rev || 'absent' }]);
   }
-  expect(listForbiddenTransitions()).toEqual(['closed -> running']);
+  expect(listForbiddenTransitions()).toEqual(['closed -> waiting']);
 });

@@ -1290,7 +1290,7 @@ describe('a change that may have been intended', () => {
     ],
   ])('is undone with one click if the changed workload %s', (_, situation) => {
     const { plan = expect.unreachable() } = release(situation);
-    expect(listNotices({ plan }).filter(({ level }) => level !== 'info')).toMatchObject([{ title: 'To review' }]);
+    expect(listNotices({ plan }).filter(({ level }) => level !== 'info')).toEqual([]);
     expect(plan.warnings).toEqual([{ rule: 'setting', message: expect.stringContaining('"b" to "a"') }]);
   });
 });

@@ -75,7 +75,14 @@ test.each([
 
 test('names the host of a rollback, and the warnings of the dry run', () => {
   const [connection, rollbackConnection] = [{ address: 'db-1:22' }, { address: 'db-2:22' }];
-  const step = { type: 'runbook.step', title: 'Fail over', effect: 'reversible', connection, rollbackConnection };
+  const step = {
+    type: 'runbook.step',
+    title: 'Fail over',
+    effect: 'reversible',
+    connection,
+    rollbackConnection,
+    definition: {},
+  };
   const context = buildContext({ plan: { steps: [step] } });
   Object.assign(context.approvalRequest, {
     dryRun: { methods: [], warnings: ['violates PodSecurity'], rollback: { ok: true } },

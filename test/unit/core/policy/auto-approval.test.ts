@@ -106,7 +106,7 @@ test.for<[string, Situation, RegExp]>([
   [
     'it also changes a resource in Assistant mode',
     { autonomy: { overrides: [{ name: 'db', mode: 'assistant' }] }, record: { changed: [{ ...cart, name: 'db' }] } },
-    /^Refused/,
+    /^A user runs the plan/,
   ],
 ])('however a plan could be approved automatically, if %s', ([, situation, expected]) => {
   for (const way of [automaticRule, ...waivers]) expect(explain(way, situation)).toMatch(expected);

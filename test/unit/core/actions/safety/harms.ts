@@ -325,6 +325,23 @@ const jobLogs: [level: Harm[1], job: string, harmful: string, harmless: string][
 
 export const harms: Harm[] = [
   ...settingHarms,
+  [
+    'command',
+    'confirmation',
+    "runs a model's command that can write",
+    (name, bad) => ({
+      objects: workload(name, [serving]),
+      action: 'command.run',
+      source: 'llm',
+      params: {
+        title: 'Run a program',
+        ref: { kind: 'Deployment', namespace: 'shop', name },
+        effect: bad ? 'irreversible' : 'read_only',
+        byUser: { reason: 'only a user runs a command in a pod' },
+        command: { program: 'kubectl', args: ['exec', `deploy/${name}`, '--', bad ? 'reindex' : 'uptime'] },
+      },
+    }),
+  ],
   ...jobLogs.map(
     ([level, suffix, harmful, harmless]): Harm => [
       'migration',

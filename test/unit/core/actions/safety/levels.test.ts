@@ -320,8 +320,9 @@ const words = [
   'checksum',
   'name',
 ];
+// These letters spell no name of a credential, such as "pw", whose new value no plan may have.
 const names = fc
-  .array(fc.oneof(fc.constantFrom(...words), fc.stringMatching(/^[a-z]{1,8}$/)), { minLength: 1, maxLength: 2 })
+  .array(fc.oneof(fc.constantFrom(...words), fc.stringMatching(/^[b-h]{1,8}$/)), { minLength: 1, maxLength: 2 })
   .map((parts) => parts.join('.'));
 
 test.for(Object.entries(places))('no name makes a new value routine in %s', ([, build]) => {
