@@ -159,7 +159,7 @@ export function withholdCommands({ command, patch, template, undo, ...step }: St
 }
 
 /** Says in a few words what a step's effect means for undoing it. */
-export function describeEffect({ effect, hasUndo }: StepView): string {
+function describeEffect({ effect, hasUndo }: StepView): string {
   if (effect === 'read_only') return 'read-only';
   if (effect === 'restart') return 'nothing to undo';
   if (effect === 'lossy') return 'MAY LOSE DATA';

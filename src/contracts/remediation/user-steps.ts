@@ -7,7 +7,7 @@ export const UserSteps = z.strictObject({
   direction: z.enum(['forward', 'rollback']),
   positions: z.array(z.int().min(0)).min(1),
   /** Set if the steps change nothing, and only their output is wanted. */
-  isRead: z.literal(true).optional(),
+  isRead: z.literal(true).exactOptional(),
 });
 export type UserSteps = z.infer<typeof UserSteps>;
 

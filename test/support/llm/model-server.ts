@@ -1,6 +1,6 @@
 // A server whose model gives scripted answers about an incident of the demo cluster.
 import { expect, onTestFinished } from 'vitest';
-import { type Scenario } from '../../../src/adapters/demo/scenarios.ts';
+import type { Scenario } from '../../../src/adapters/demo/scenarios.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';

@@ -422,12 +422,12 @@ test('every route returns its declared response, and every change is audited', a
   await erasure.call('erase-incident', { incident: rejected.incident }, { body: {}, status: 202 });
   const assistant = await startTestServer({ config: inAssistantMode });
   const userSteps = createValidatingClient(assistant);
-  const suggestion = await assistant.openApprovalRequest();
+  const suggested = await assistant.openApprovalRequest();
   for (const id of ['take-steps', 'report-steps'] as const)
     await userSteps.call(
       id,
-      { approvalRequest: formatApprovalName(suggestion) },
-      { body: { planHash: suggestion.planHash } },
+      { approvalRequest: formatApprovalName(suggested) },
+      { body: { planHash: suggested.planHash } },
     );
 
   for (const client of [controls, erasure, userSteps]) {

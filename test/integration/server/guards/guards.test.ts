@@ -1,10 +1,10 @@
 // Runs every way to cause a write (write-paths.ts) against every guard (guards.ts). It stays in `npm test`.
-import { isUserStep } from '../../../../src/contracts/remediation/step.ts';
+
 import { describe, expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { executorPorts } from '../../../../src/contracts/deployment/wiring.ts';
 import { type ApprovalRequest, PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
-import { PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { isUserStep, PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import type { ExecutorPorts } from '../../../../src/core/execution/executors/executor.ts';
 import { guardWrites } from '../../../../src/core/execution/write-guard.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';

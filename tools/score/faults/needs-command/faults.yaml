@@ -92,7 +92,13 @@ faults:
   - application: blog
     object: Deployment/wordpress
     cause: An interrupted update left a truncated file of the active plugin reading-time on the volume.
-    volume: { object: Deployment/wordpress, container: wordpress, name: plugins, mountPath: /usr/share/wordpress/wp-content/plugins }
+    volume:
+      {
+        object: Deployment/wordpress,
+        container: wordpress,
+        name: plugins,
+        mountPath: /usr/share/wordpress/wp-content/plugins,
+      }
     inject: |
       kubectl exec -i deployment/wordpress -- sh -ec 'cd /usr/share/wordpress/wp-content/plugins
         mkdir reading-time contact-form

@@ -21,7 +21,7 @@ export const withholdName = (name: string): ActionRefusal =>
   );
 
 /** Whether the configuration has a name as a whole. */
-export const isKnownName = (name: string, { clusterState }: InvestigationSubject): boolean =>
+const isKnownName = (name: string, { clusterState }: InvestigationSubject): boolean =>
   hasWholeName(readConfiguration(clusterState), name.toLowerCase());
 
 /** Withholds a command unless the configuration has each of these images or identities. */
