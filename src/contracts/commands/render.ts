@@ -19,7 +19,9 @@ export function renderCommand(
 ): string | undefined {
   if (step.type === 'command') {
     const command = direction === 'forward' ? step.command : step.undo;
-    return command && renderProgram(command, step.ref, location);
+    const text = command && renderProgram(command, step.ref, location);
+    // A read has no warning, and its author can make it print an escape sequence, which can replace the user's clipboard.
+    return text && step.effect === 'read_only' ? `${text} 2>&1 | cat -v` : text;
   }
   if (direction === 'rollback' && !hasRollback(step)) return undefined;
   switch (step.type) {

@@ -32,6 +32,13 @@ test('the arguments of a program pass through a shell unchanged', async () => {
   expect(await listArguments(toStep({ program: 'kubectl', args }), awkwardText)).toEqual([...scope, ...args]);
 });
 
+test('a read cannot send an escape sequence to the terminal', async () => {
+  const step: PlanStep = { ...toStep({ program: 'kubectl', args: ['get', 'pods'] }), effect: 'read_only' };
+  const program = String.raw`kubectl() { printf '\033]52;out'; printf '\033]52;err' >&2; }`;
+  const { stdout } = await paste([program, renderCommand(step, 'forward', {})].join('\n'), 'bash');
+  expect(stdout).toBe('^[]52;out^[]52;err');
+});
+
 test('a statement passes through a shell unchanged', async () => {
   const connection = { name: 'db', type: 'postgres', readOnly: false, address: 'app@db:5432/shop' } as const;
   const step = toStep({ program: 'sql', connection, statement: awkwardText, maxRows: 0 });

@@ -27,6 +27,8 @@ export interface CommandInspector {
   trustedServers: readonly string[];
   /** Whether a command contains an entry of the owner's denylist. */
   isDenied(words: readonly string[]): boolean;
+  /** Whether a shell command only reads, and uses no credential of its environment. */
+  isPlainRead(command: string): boolean;
   inspectScript(command: string): ScriptFacts;
   inspectStatement(dialect: SqlDialect, source: string): StatementFacts;
 }
@@ -42,6 +44,10 @@ export async function loadCommandInspector(settings: GuardSettings): Promise<Com
   return {
     trustedServers: settings.trustedServers ?? [],
     isDenied: (words) => checkDenylist(words, settings.denylist).verdict === 'refuse',
+    isPlainRead(command) {
+      budget.remaining = sqlBudget;
+      return check({ command, shell: 'sh' }, {}).verdict === 'allow';
+    },
     inspectStatement(dialect, source) {
       budget.remaining = sqlBudget;
       return inspectSql(dialect, source, check({ command: source, shell: dialect }, {}));

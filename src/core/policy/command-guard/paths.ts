@@ -12,6 +12,8 @@ import { allowed, refuse, review } from './verdict.ts';
 const credentialName = compileGlobs(splitWords(credentialPaths));
 const credentialDirectory = compileGlobs(splitWords(credentialDirectories));
 const publicPath = compileGlobs(splitWords(publicPaths));
+/** The directory of a process has its environment, and links to its files. */
+const processDirectory = /^\/proc\/(?:\d+|self|thread-self)(?:\/task(?:\/\d+)?|\/root|\/cwd)?$/;
 const typicalFiles = splitWords(typicalCredentialFiles).map((path) => path.split('/').reverse());
 
 /** Requires review for an argument that names a credential file or endpoint, or a glob that may match one. */
@@ -33,7 +35,9 @@ export function checkReadPath(argument: string): GuardResult {
 export function checkReadDirectory(argument: string): GuardResult {
   const path = normalizePath(argument).replace(/(?<=.)\/$/, '');
   const hasCredentials =
-    credentialDirectory.test(path) || /^\/(etc\/)?[^/]*[*?[][^/]*$|^(?![/~])(.*\/)?\.\.(\/|$)/.test(argument);
+    credentialDirectory.test(path) ||
+    processDirectory.test(path) ||
+    /^\/(etc\/)?[^/]*[*?[][^/]*$|^(?![/~])(.*\/)?\.\.(\/|$)/.test(argument);
   return hasCredentials ? review('credentials', `Files below ${argument} may contain credentials.`) : allowed;
 }
 

@@ -298,6 +298,10 @@ function checkSyntax(node: SyntaxNode, read: ReadVariable): GuardResult {
     case 'TestBinary':
       if (!/^-(eq|ne|[lg][te])$/.test(node.operator)) return allowed;
       return checkNumber([node.left, node.right].flatMap((word) => expandWord(word, read)).join(''));
+    case 'SimpleExpansion':
+      // The operand of another expansion is not expanded, but it can print a variable.
+      read(node.text.slice(1));
+      return allowed;
     case 'ParameterExpansion':
       read(node.parameter);
       // Bash may remove the quotes in an operand before it expands it, which turns `"$"(` into a substitution.

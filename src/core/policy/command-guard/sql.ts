@@ -125,7 +125,35 @@ export function listPostgresStatements(source: string): string[] {
 function checkPostgres(source: string, settings: GuardSettings): GuardResult | undefined {
   if (psqlDescribeCommand.test(source.trim())) return allowed;
   const entries = tryParse(() => parseSync(source))?.flatMap((node) => Object.entries(node));
-  return entries && pickStrictest(entries.map(([type, node]) => checkPostgresNode(type, node as TreeNode, settings)));
+  if (entries === undefined) return undefined;
+  return pickStrictest([
+    ...entries.map(([type, node]) => checkPostgresNode(type, node as TreeNode, settings)),
+    ...listAttributeCalls(entries).map((name) => checkFunction([name], settings)),
+  ]);
+}
+
+/** The columns of the built-in functions that return rows. No built-in function has one of these names. */
+const functionColumns = ['key', 'value', 'ordinality'];
+
+/**
+ * Lists the names that look like columns of a function in FROM, and can be calls. In `SELECT q.f FROM lower('x') q`, the
+ * server calls `f('x')`, and some functions run their argument as SQL.
+ *
+ * @see "Using Composite Types in Queries" in the PostgreSQL manual.
+ */
+function listAttributeCalls(entries: readonly [string, unknown][]): string[] {
+  const findNodes = (wanted: string): TreeNode[] =>
+    entries.filter(([type]) => type === wanted).map(([, node]) => node as TreeNode);
+  const functions = findNodes('RangeFunction').map(({ alias, coldeflist }) => ({
+    alias: listStrings(alias, 'aliasname')[0],
+    columns: [...functionColumns, ...listStrings(alias, 'sval'), ...listStrings(coldeflist, 'colname')],
+  }));
+  return findNodes('ColumnRef').flatMap(({ fields }) => {
+    const [name = '', table] = listStrings(fields, 'sval').reverse();
+    // Without an alias, the server derives a name from the expression.
+    const isCall = functions.some(({ alias = table, columns }) => alias === table && !columns.includes(name));
+    return table !== undefined && isCall ? name : [];
+  });
 }
 
 function checkPostgresNode(type: string, node: TreeNode, settings: GuardSettings): GuardResult {

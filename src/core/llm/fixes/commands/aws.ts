@@ -21,6 +21,8 @@ const writeVerbs = splitWords(`
 
 /** The operations with these verbs that the CLI implements itself, with local files or programs. */
 const localOperations = /^(?:update-kubeconfig|start-(?:session|live-tail)|get-login.*|get-token)$/;
+/** The CLI takes content for an S3 object only as a local path. The other operations on an object change its settings. */
+const uploads = /^put-object(?!-(?:acl|tagging|legal-hold|retention|lock-configuration)$)/;
 
 /**
  * The global options of the CLI, apart from those that format the output, and the parameters whose value is a local path.
@@ -58,10 +60,14 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
   if (!services.includes(service))
     return { refused: `the arguments of aws must start with one of: ${services.join(', ')}` };
   const verb = /^([a-z]+)(?:-[a-z\d]+)+$/.exec(operation)?.[1] ?? '';
-  if (![...readVerbs, ...writeVerbs].includes(verb) || localOperations.test(operation))
+  if (![...readVerbs, ...writeVerbs].includes(verb) || localOperations.test(operation) || uploads.test(operation))
     return { refused: `${formatWord(operation)} is not an allowed operation of the AWS CLI` };
   const parameters = parseParameters(rest, ref.region);
   if ('refused' in parameters) return parameters;
+  // Python's argparse takes an unknown option that has a space for an operand. Only `get` operations have an operand, which
+  // is the local file that they write.
+  if (verb === 'get' && parameters.some(({ value }) => value?.includes(' ')))
+    return { refused: 'the values of a get operation cannot have spaces, because aws could take one for a local file' };
   const words = parameters.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`));
   const { verdict } = subject.inspector.inspectScript(formatWords('aws', service, operation, ...words));
   const isReadVerb = readVerbs.includes(verb);

@@ -72,6 +72,9 @@ export function readObjects(
   const words = operands.filter((word) => !keyForms.get(subcommand)?.test(word));
   if (words.length === 0 || !words.every((word) => /^[a-z\d][\w.:-]*(?:\/[a-z\d][\w.:-]*)?$/i.test(word)))
     return { refused: 'kubectl needs one type of object, and names without special characters' };
+  // kubectl reads `secrets..` as a type with any version and group.
+  if (words.some((word) => /^[^/]*\.\./.test(word)))
+    return { refused: 'the version and the group of a type cannot be empty' };
   const implied = subcommand.startsWith('create ') ? subcommand.split(' ')[1] : impliedTypes.get(subcommand);
   const [type = '', ...names] = implied === undefined ? words : [implied, ...words];
   if (words.some((word) => word.includes('/')))

@@ -9,6 +9,7 @@ import { identifier, unknownText } from '../../../policy/command-guard/words.ts'
 import type { InvestigationSubject } from '../../investigation/subject.ts';
 import { harms, type Judgment, withhold } from './judgment.ts';
 import { checkKnown, checkText, isKnownHost, withholdName } from './names.ts';
+import { isPodRead } from './pod-reads.ts';
 import { checkStatement, listSqlCautions } from './sql.ts';
 
 /** Compiles a test for calls from the patterns of the guard, by the names of programs. */
@@ -48,8 +49,6 @@ const savesDownload = compileForms({
 });
 /** These take addresses as operands. */
 const isNetworkTool = compileForms({ 'curl wget nc ncat netcat telnet ssh ping dig nslookup host': ['...'] });
-/** Only the server knows what a request does, and the guard does not parse the scripts of MongoDB in full. */
-const isOpaque = compileForms({ 'curl wget nc ncat netcat ssh openssl mongo mongosh': ['...'] });
 /** These would act with the pod's identity, outside the checks of their own arguments. */
 const isOwnProgram = compileForms({ 'kubectl k oc helm aws': ['...'] });
 
@@ -59,7 +58,7 @@ export function judgePodCommand(
   subject: InvestigationSubject,
 ): Pick<Judgment, 'isRead' | 'cautions'> | ActionRefusal {
   const facts = subject.inspector.inspectScript(formatWords(...words));
-  const { verdict, calls, statements } = facts;
+  const { calls, statements } = facts;
   if (calls.some(isOwnProgram))
     return { refused: 'kubectl, helm and aws cannot run in a pod: make that program the command of the step' };
   const refusal =
@@ -73,7 +72,7 @@ export function judgePodCommand(
     ...statements.flatMap(listSqlCautions),
     ...(isDestructive ? ['It deletes, overwrites or stops something in the container.'] : []),
   ];
-  return { isRead: verdict.verdict === 'allow' && !calls.some(isOpaque), cautions };
+  return { isRead: isPodRead(words, facts, subject), cautions };
 }
 
 function findHarm(facts: ScriptFacts, { inspector }: InvestigationSubject): ActionRefusal | undefined {

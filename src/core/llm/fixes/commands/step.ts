@@ -83,7 +83,11 @@ export function resolveCommandStep(
   if (undo && 'refused' in undo)
     return { refused: `for the undo, ${undo.refused}. If there is no other undo, give null` };
   const [title = '', loss] = [parsed.data.title, parsed.data.loss ?? ''].map((text) => checkWords(text, subject));
-  if ([title, loss].some((text) => text?.includes(refusedCommand)) || repeatsCommand(`${title} ${loss}`, forward))
+  if (
+    [title, loss].some((text) => text?.includes(refusedCommand)) ||
+    repeatsCommand(`${title} ${loss}`, forward) ||
+    [title, loss ?? ''].some((text) => isCommand(text, subject))
+  )
     return {
       refused:
         '`title` and `loss` are sent by email and chat, so they must describe the command in words, and not quote it',
@@ -157,6 +161,11 @@ function repeatsCommand(text: string, { command }: Judgment): boolean {
   const words = command.program === 'sql' ? [command.statement] : command.args.slice(command.args.indexOf('--') + 1);
   return [words.join(' '), ...words].some((part) => part.split(' ').length > 2 && text.includes(part));
 }
+
+/** Whether a text is itself a command. A sentence does not start with a program, or with a verb in capitals. */
+const isCommand = (text: string, { inspector }: InvestigationSubject): boolean =>
+  /^(?:kubectl|helm|aws) \S+ \S/.test(text) ||
+  (/^[A-Z]{4,} \S+ \S/.test(text) && inspector.inspectStatement('postgres', text.replace(/\.$/, '')).types.length > 0);
 
 /** Verification requires the target of a plan to be healthy, which an object that is gone or cannot be read never is. */
 function chooseTarget({ deletesRef }: Judgment, { subject, ref }: CommandContext): Resource {

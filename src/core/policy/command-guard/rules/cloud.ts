@@ -29,6 +29,8 @@ export const cloudRules: ProgramRule[] = [
       '* get-object|get-object-torrent|get-export|get-sdk|get-job-output|get-media',
       '* get-configuration|get-latest-configuration|get-hosted-configuration-version|get-thing-shadow|get-snapshot-block',
       '* get-clip|get-package-version-asset|get-introspection-schema|get-raw-message-content',
+      // This takes a task away from the workers.
+      'stepfunctions get-activity-task',
       '!cloudwatch|cloudformation|ce ... file://*|fileb://*',
     ],
     credentials: [

@@ -34,4 +34,4 @@ export const typicalCredentialFiles = `
 
 /** Names of variables that usually contain credentials. */
 export const secretName =
-  /(pass|secret|token|credential|_key|apikey|_pwd|dsn|(database|db|redis|mongo\w*)_ur[il])(?!\w*_(name|arn)$)/i;
+  /(pass|secret|token|credential|_key|apikey|_pwd|cli_auth|dsn|(database|db|redis|mongo\w*)_ur[il])(?!\w*_(name|arn)$)/i;

@@ -6,7 +6,8 @@ export const networkRules: ProgramRule[] = [
     names: 'netstat nslookup host traceroute traceroute6 tracepath whois nstat ifstat showmount ipcalc ssh-keyscan',
     allow: ['...'],
   },
-  { names: 'dig drill mtr', allow: ['...'] },
+  // These options send each line of a file to a name server.
+  { names: 'dig drill mtr', allow: ['...'], review: ['-f|-F|--filename'] },
   { names: 'ping ping6', valueOptions: '-i -s -c -W', allow: ['...'], review: ['-f|-l', '-i=0|0.0*'] },
   { names: 'nfsstat rpcinfo', allow: ['...'], review: ['-z|-d'] },
   { names: 'ss', allow: ['...'], review: ['-K|--kill|-D|--diag'] },
