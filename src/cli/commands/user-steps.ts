@@ -17,7 +17,7 @@ export const userStepCommands = [
     usage: 'take <id>',
     summary: 'Say that you will run a suggested plan, and show its commands',
     description:
-      'Say that you will run a suggested plan, so that nobody else does, and show its commands. ' +
+      'Say that you will run a suggested plan, so that your teammates see it, and show its commands. ' +
       'If the policy objects to the plan, you are asked to acknowledge that, and the other approvers are told.',
     examples: ['approvals take k7m2q'],
     async run({ args: { id }, ...session }) {

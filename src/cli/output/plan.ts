@@ -22,7 +22,7 @@ import {
   skipChoice,
 } from '../../contracts/remediation/remediation.ts';
 import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
-import { type SafetyWarning, safetyLevelLabels } from '../../contracts/remediation/safety.ts';
+import { type SafetyWarning, safetyLevelLabels, summarizeSafety } from '../../contracts/remediation/safety.ts';
 import { formatEvidence } from './finding.ts';
 import {
   type Block,
@@ -143,7 +143,11 @@ export function listShortPlanBlocks(
     plan.diff !== '' && isAboutValue(warning) ? 'values' : 'others',
   );
   const count = `To review: Mendgate cannot tell whether ${formatCount(values.length, 'changed value')} ${values.length === 1 ? 'is' : 'are'} safe.`;
-  const blocks = listPlanBlocks({ ...context, plan: { ...plan, warnings, diff: shortenDiff(plan) } }, options);
+  const blocks = listPlanBlocks(
+    { ...context, plan: { ...plan, warnings, diff: shortenDiff(plan) } },
+    options,
+    summarizeSafety(plan).level,
+  );
   const end = blocks.findLastIndex(({ name }) => ['Diff', 'Preview', 'Warning'].includes(name)) + 1;
   blocks.splice(end, 0, ...toBlocks('Warning', values.length > 0 ? [count] : [], options));
   const shown = blocks
@@ -175,9 +179,13 @@ export function formatRequest(request: ApprovalDetails, commandPrefix: string, v
 }
 
 /** Lays out the view of a decision with its background. The title is named `Title`, a diff `Diff`, and commands `Preview`. */
-export function listPlanBlocks(context: PlanContext, options: FormatOptions): Block[] {
+export function listPlanBlocks(
+  context: PlanContext,
+  options: FormatOptions,
+  level = summarizeSafety(context.plan).level,
+): Block[] {
   const { plan, dryRun, citations = [] } = context;
-  const { level, sections, details } = describeDecision(context);
+  const { sections, details } = describeDecision(context);
   // The message of a check that passed repeats the steps.
   const checks = dryRun ? [dryRun.forward, dryRun.rollback].filter(({ ok }) => !ok || options.verbose) : [];
   const facts = options.verbose ? [`Action: ${plan.action.id}`, ...details.flatMap(formatEntry)] : [];

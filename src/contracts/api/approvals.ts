@@ -116,7 +116,7 @@ export const DecisionResponse = z.strictObject({
 export type DecisionResponse = z.infer<typeof DecisionResponse>;
 nameSchema({ DecisionResponse }, 'The state of an approval request after a decision.');
 
-/** Says that the signed-in user will run the steps of a request, so that nobody else does. */
+/** Says that the signed-in user will run the steps of a request, so that teammates see it. */
 export const TakeRequest = z.strictObject({
   planHash: PlanHash,
   /** The request's `objections`, as the user has read them. A request that has any cannot be taken without them. */

@@ -48,7 +48,7 @@ nameSchema({ StepView }, 'A step of a plan: who runs it, its command and its und
 
 /** A plan with the request that is about it, if there is one. */
 export type StepContext = LocatedPlan &
-  Pick<ApprovalRequest, 'userSteps' | 'objections'> & {
+  Pick<ApprovalRequest, 'userSteps' | 'objections' | 'seen'> & {
     plan: Plan;
     kind?: ApprovalRequest['kind'] | undefined;
     status?: string | undefined;
@@ -97,7 +97,8 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
   const { userSteps, isOffline } = context;
   const location = getCommandLocation(context);
   const isByUser = isOffline === true || step.byUser !== undefined;
-  const asked = isAsking(context) && userSteps?.positions.includes(position) ? userSteps.direction : undefined;
+  const isAsked = isAsking(context) && userSteps?.positions.includes(position) && !context.seen?.includes(position);
+  const asked = isAsked ? userSteps?.direction : undefined;
   const hasRun = isInEffect(position, context);
   const command = renderCommand(step, 'forward', location);
   const patch = getPatchToCommit(step);
@@ -141,9 +142,9 @@ function findReasonToWithhold(context: StepContext, isByUser: boolean): StepView
 }
 
 /** A request tells that a user has run a step before the workflow has recorded the operation. */
-function isInEffect(position: number, { userSteps, status, operations = [] }: StepContext): boolean {
+function isInEffect(position: number, { userSteps, status, seen, operations = [] }: StepContext): boolean {
   const isDone = (direction: OperationRecord['direction']) =>
-    (status === 'done' && userSteps?.direction === direction && userSteps.positions.includes(position)) ||
+    (userSteps?.direction === direction && (status === 'done' ? userSteps.positions : seen)?.includes(position)) ||
     operations.some(
       (item) =>
         item.step === position && item.direction === direction && ['done', 'already_done'].includes(item.outcome),

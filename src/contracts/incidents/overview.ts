@@ -109,7 +109,7 @@ export function formatIncidentTitle({
 /** Names an incident's status as lists and filters do, followed by its detail: `escalated: cause unknown`. */
 export function formatStatus(incident: Incident, { label }: Pick<IncidentOverview, 'label'>): string {
   const status = incidentLabels[getStatusName(incident)].name;
-  const detail = label.toLowerCase();
+  const detail = label.toLowerCase().replace('mendgate', 'Mendgate');
   return detail === status ? status : `${status}: ${detail}`;
 }
 

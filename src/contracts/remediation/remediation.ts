@@ -302,10 +302,12 @@ export const ApprovalRequest = z.strictObject({
   kind: z.enum(['plan_approval', 'suggestion', 'confirmation']),
   /** Set if it asks a user to run steps: those of a suggestion, or those at which a running plan has paused. */
   userSteps: UserSteps.optional(),
-  /** What the policy has against the steps of a suggestion. A user acknowledges it to see their commands. */
+  /** What the policy has against the steps that a user is asked to run. A user acknowledges it to see their commands. */
   objections: z.array(z.string()).min(1).optional(),
   /** The users who have said that they will run the steps, in that order. */
   takenBy: z.array(Taker).optional(),
+  /** The positions of the requested steps whose change Mendgate has seen, while it waits for the others. */
+  seen: z.array(z.int().min(0)).min(1).optional(),
   /** Set with the status `done`, unless Mendgate saw the change before anybody reported it. */
   report: UserReport.optional(),
   /** Why Mendgate withdrew it, as a clause. */

@@ -13,7 +13,7 @@ import { commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
+import { checkUnchanged, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { requireApprover } from './approvers.ts';
 import { cleanRemark } from './comments.ts';
 import { assertDecidable } from './decisions.ts';
@@ -60,19 +60,12 @@ export async function takeSteps(
 
     const others = takenBy.filter(({ by }) => by !== user.id).slice(1 - maxTakers);
     const next = { ...stored.value, takenBy: [...others, { by: user.id, at: now, acknowledged: objections }] };
-    const notice = queueAnnouncement({ tenant, id: incident }, `${id} ${stored.rev}`, {
-      at: now,
-      event: 'policy_overridden',
-      message: `${user.id} will run "${proposal.plan.title}", although the policy objects. ${pending.join(' ')}`,
-      audience: 'approvers',
-      except: user.id,
-    });
     return {
       output,
       writes: [
         checkUnchanged(approver),
         updateItem(schemas.approvalRequest, stored, next),
-        ...(pending.length > 0 ? [notice] : []),
+        ...announceOverride(stored, user, `will run "${proposal.plan.title}"`, now),
       ],
       log: [
         {
@@ -124,6 +117,7 @@ export async function reportSteps(
       writes: [
         checkUnchanged(approver),
         updateItem(schemas.approvalRequest, stored, next),
+        ...announceOverride(stored, user, `has run "${proposal.plan.title}"`, now),
         ...(await markAsRunning(store, next)),
         await queueCallback(store, next, now),
         ...(await queueFollowUpEmails(store, next, now, 'ended')),
@@ -155,6 +149,20 @@ async function loadUserSteps(store: Store, user: Principal, name: string) {
   if (stored.value.userSteps === undefined)
     throw new MendgateError('Conflict', 'this request has no step for a user to run', 'Approve it or reject it.');
   return { approver, stored, proposal: (await requireProposal(store, stored.value)).value };
+}
+
+/** Tells the other approvers of the objections that a user goes against, unless they have been told. */
+function announceOverride(
+  { value, rev }: Stored<ApprovalRequest>,
+  user: Principal,
+  deed: string,
+  at: Instant,
+): Write[] {
+  const objections = listUnacknowledged(value, user.id);
+  if (objections.length === 0) return [];
+  const message = `${user.id} ${deed}, although the policy objects. ${objections.join(' ')}`;
+  const content = { at, event: 'policy_overridden', message, audience: 'approvers', except: user.id } as const;
+  return [queueAnnouncement({ tenant: value.tenant, id: value.incident }, `${value.id} ${rev}`, content)];
 }
 
 /** A plan that a user has run must not be withdrawn or replaced before the workflow has recorded that. */

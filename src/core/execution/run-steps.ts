@@ -70,6 +70,13 @@ export async function executeNextStep(
   const finished: ExecutionEnd = { verdict: 'done', message: 'all steps were executed', done: records.length };
   const index = records.findIndex((record) => !hasSucceeded(record));
   if (index === -1) return finished;
+  const missed = isUserStep(proposal.plan.steps[index]) && records[index];
+  if (missed)
+    return {
+      verdict: index > 0 ? 'partial' : 'refused',
+      message: `${formatStep(missed)} did not run: ${missed.message}`,
+      done: index,
+    };
   const hasChanges = proposal.plan.steps.some(
     ({ effect }, at) => effect !== 'read_only' && mayHaveChanged(records[at]),
   );
@@ -81,8 +88,7 @@ export async function executeNextStep(
       : { verdict: 'stopped', message: lapse.message, done: index };
   if (freeze !== undefined && !hasChanges) return { verdict: 'refused', message: freeze, done: index };
 
-  if (isUserStep(proposal.plan.steps[index]) && records[index] === undefined)
-    return pauseForUser({ ports, proposal, index, now });
+  if (isUserStep(proposal.plan.steps[index])) return pauseForUser({ ports, proposal, index, now });
 
   const obstacle = records[index] === undefined ? await findObstacle({ ports, proposal, index, now }) : undefined;
   if (typeof obstacle === 'object') return { verdict: 'confirm', confirmation: obstacle };

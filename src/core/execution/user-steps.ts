@@ -3,7 +3,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { isReadPlan } from '../../contracts/remediation/step.ts';
 import type { UserReport, UserSteps } from '../../contracts/remediation/user-steps.ts';
@@ -19,8 +19,8 @@ const arrivalSeconds = { git: 3600, direct: 60 };
 const reportSeconds = 900;
 
 /**
- * Returns the seconds until Mendgate looks at the targets again: one second for each minute that it has waited. That
- * keeps a wait of 14 days within the Step Functions limit of 25,000 history events.
+ * Returns the seconds until Mendgate looks at the targets again: one second for each minute since the remediation was
+ * opened. That keeps all its waits together within the Step Functions limit of 25,000 history events.
  */
 export const getWatchDelay = (since: Instant, now: Instant): number =>
   Math.max(minWatchSeconds, Math.ceil(secondsBetween(since, now) / 60));
@@ -33,7 +33,7 @@ export const isBaselineOld = (measuredAt: Instant, openedAt: Instant, now: Insta
  * Returns for how many seconds a suggestion stays open after its alerts have resolved. A user's fix may be what resolved
  * them, and closing the incident before Mendgate knows of it would leave the fix without a verdict.
  */
-export function getSecondsToNotice({ steps }: Plan, { openedAt }: ApprovalRequest, now: Instant): number {
+export function getSecondsToNotice({ steps }: Plan, { openedAt }: Remediation, now: Instant): number {
   if (isReadPlan({ steps })) return 0;
   const isVisible = steps.every((step) => getExecutor(step).observe !== undefined);
   return isVisible ? 2 * getWatchDelay(openedAt, now) : reportSeconds;
@@ -45,7 +45,8 @@ export function getSecondsToNotice({ steps }: Plan, { openedAt }: ApprovalReques
  */
 export function estimateStart(
   states: readonly StepState[],
-  { openedAt, report }: ApprovalRequest,
+  { openedAt }: Remediation,
+  report: UserReport | undefined,
   now: Instant,
 ): Instant {
   const isSeen = states.some(({ is }) => is === 'applied');
@@ -56,7 +57,7 @@ export function estimateStart(
 export const listRequestedSteps = ({ steps }: Plan, { positions }: UserSteps): PlanStep[] =>
   positions.flatMap((position) => steps[position] ?? []);
 
-/** Reads the state of each requested step. A target that cannot be read is `unknown`, so this does not throw. */
+/** Reads the state of each requested step. A read that fails is a state too, so this does not throw. */
 export async function observeSteps(userSteps: UserSteps, context: Omit<ObserveContext, 'index' | 'direction'>) {
   const { direction, positions } = userSteps;
   const steps = listRequestedSteps(context.proposal.plan, userSteps);
@@ -76,8 +77,9 @@ async function observeStep(step: PlanStep, context: ObserveContext): Promise<Ste
   try {
     return (await getExecutor(step).observe?.(step, context)) ?? { is: 'unknown' };
   } catch (error) {
-    if (toMendgateError(error).code === 'Internal') throw error;
-    return { is: 'unknown' };
+    const { code } = toMendgateError(error);
+    if (code === 'Internal') throw error;
+    return { is: code === 'Forbidden' ? 'unknown' : 'unreadable' };
   }
 }
 
@@ -87,8 +89,6 @@ interface Sighting {
   /** One for each step. */
   states: readonly StepState[];
   report: UserReport | undefined;
-  /** Whether the incident's alerts have all resolved. */
-  hasResolved: boolean;
   now: Instant;
 }
 
@@ -108,11 +108,13 @@ export interface UserStepResults {
  * @returns Undefined while it goes on.
  */
 export function concludeUserSteps(sighting: Sighting): UserStepResults | undefined {
-  const { steps, states, report } = sighting;
-  const hasRun = ({ is }: StepState) => is === 'applied' || (is === 'unknown' && report !== undefined);
+  const { steps, states, report, now } = sighting;
+  const isOverdue = report !== undefined && secondsBetween(report.at, now) >= arrivalSeconds.direct;
+  const hasRun = ({ is }: StepState) =>
+    is === 'applied' || (is === 'unknown' && report !== undefined) || (is === 'unreadable' && isOverdue);
   // A later step can seem applied by chance, as when a pod is replaced.
-  const hasStarted = states[0]?.is === 'applied' || states.some((state) => state.is === 'unknown' && hasRun(state));
-  const problem = states.every(hasRun) ? undefined : findProblem(sighting, hasStarted);
+  const hasStarted = states[0]?.is === 'applied' || states.some((state) => state.is !== 'applied' && hasRun(state));
+  const problem = states.every(hasRun) ? undefined : findProblem(sighting);
   if (problem === undefined && !states.every(hasRun)) return undefined;
 
   const lastRun = states.findLastIndex(hasRun);
@@ -130,13 +132,9 @@ export function concludeUserSteps(sighting: Sighting): UserStepResults | undefin
   return { results, hasStarted, problem };
 }
 
-function findProblem({ steps, states, report, hasResolved, now }: Sighting, hasStarted: boolean): string | undefined {
+function findProblem({ steps, states, report, now }: Sighting): string | undefined {
   const stale = states.find((state) => state.is === 'stale');
-  if (stale !== undefined) return stale.message;
-  if (report === undefined) {
-    const isOver = hasStarted && hasResolved && states.every(({ is }) => is !== 'unknown');
-    return isOver ? 'the alerts resolved without it' : undefined;
-  }
+  if (stale !== undefined || report === undefined) return stale?.message;
   const missing = steps.find((_, index) => states[index]?.is === 'waiting');
   const patience = missing?.type === 'git.change' ? arrivalSeconds.git : arrivalSeconds.direct;
   if (missing === undefined || secondsBetween(report.at, now) < patience) return undefined;

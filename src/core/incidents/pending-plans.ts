@@ -65,8 +65,8 @@ function getNextAttempt({ restartedAt = '' }: Incident, proposals: readonly Prop
   return Math.max(1, ...recent.map((proposal) => proposal.attempt + Number(isSpent(proposal))));
 }
 
-const hasResponse = ({ status, approvals, takenBy }: ApprovalRequest): boolean =>
-  status !== 'pending' || approvals.length > 0 || takenBy !== undefined;
+const hasResponse = ({ status, approvals, takenBy, seen }: ApprovalRequest): boolean =>
+  status !== 'pending' || approvals.length > 0 || (takenBy ?? seen) !== undefined;
 
 const isFromUser = ({ alternative, hasSuppliedInputs, askedBy = [] }: Proposal): boolean =>
   alternative > 0 || hasSuppliedInputs === true || askedBy.length > 0;

@@ -145,11 +145,15 @@ async function loadState(
 
 async function loadNoticeSeconds(store: Store, remediations: readonly Remediation[], now: Instant): Promise<number> {
   let seconds = 0;
-  for (const { tenant, incident, proposal } of remediations.filter(({ status }) => status === 'waiting')) {
+  for (const remediation of remediations.filter(({ status }) => status === 'waiting')) {
+    const { tenant, incident, proposal } = remediation;
     const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal));
     const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
     if (request?.kind !== 'suggestion') continue;
-    seconds = Math.max(seconds, getSecondsToNotice((await requireProposal(store, request)).value.plan, request, now));
+    seconds = Math.max(
+      seconds,
+      getSecondsToNotice((await requireProposal(store, request)).value.plan, remediation, now),
+    );
   }
   return seconds;
 }

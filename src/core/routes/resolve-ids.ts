@@ -1,4 +1,5 @@
 // Expands the short IDs that Mendgate prints, in the requests of users.
+
 import type { AbbreviatedParam } from '../../contracts/api/routes/route.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -7,8 +8,8 @@ import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import { canManage } from '../platform/access/auth/tokens.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';
-import { indexes, keys } from '../platform/store/keys.ts';
-import { iterateList } from '../platform/store/read.ts';
+import { indexes, keys, prefixes } from '../platform/store/keys.ts';
+import { iterateList, loadItems } from '../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../platform/store/schemas.ts';
 
 /** `store` must be limited to the user's projects. `params` has the full IDs of the earlier path parameters. */
@@ -26,6 +27,7 @@ interface Match {
 type Finder = (lookup: Lookup, text: string) => AsyncIterable<Match>;
 
 const maxListedMatches = 5;
+const maxRecentIncidents = 20;
 const ulidLength = 26;
 const derivedIdLength = 20;
 
@@ -47,6 +49,18 @@ async function* findInPartition(store: Store, getKey: (id: string) => Key, prefi
   for (const item of items) yield { id: prefix + item.sk.slice(sk.length) };
 }
 
+/** Mendgate can see a change, and so end its request, before the user has reported it or has looked up its undo. */
+async function* findEndedUserSteps({ store, user }: Lookup, code: string): AsyncIterable<Match> {
+  const { items } = await store.queryIndex({
+    list: indexes.incidents(user.tenant),
+    newestFirst: true,
+    limit: maxRecentIncidents,
+  });
+  for (const { pk } of items)
+    for (const { value } of await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest))
+      if (value.code === code && value.userSteps !== undefined) yield { id: formatApprovalName(value) };
+}
+
 const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
   async *incident({ store, user }, text) {
     for await (const incident of findInIndex(store, schemas.incident, indexes.incidents(user.tenant), text))
@@ -65,12 +79,15 @@ const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
         yield { id: formatApprovalName({ incident, id }) };
     } else if (isPrefix(text, ulidLength + 1)) {
       const list = indexes.approvalRequests(user.tenant);
+      let isOpen = false;
       for await (const { value } of iterateList(store, schemas.approvalRequest, { list })) {
         // A plan's checkpoints share its incident, proposal and hash, so a repeated decision would answer the next one.
         const ids = isRead ? [value.id, value.incident.toLowerCase(), value.proposal] : [value.id];
-        if (value.code === prefix || ids.some((id) => id.startsWith(prefix)))
-          yield { id: formatApprovalName(value), label: `code ${value.code}` };
+        if (value.code !== prefix && !ids.some((id) => id.startsWith(prefix))) continue;
+        isOpen = true;
+        yield { id: formatApprovalName(value), label: `code ${value.code}` };
       }
+      if (!isOpen) yield* findEndedUserSteps(lookup, prefix);
     }
   },
   execution: ({ store, user, params: { incident = '' } }, text) =>

@@ -42,7 +42,8 @@ export const readDecision = defineStep({
   input: RemediationInput,
   async run({ store, settings }, input) {
     const { tenant, incident, now } = input;
-    const proposal = (await loadRemediationContext(store, input)).proposal.value;
+    const initial = await loadRemediationContext(store, input);
+    const proposal = initial.proposal.value;
     const id = deriveCurrentRequestId(proposal);
     const workflow = (await settings.read(tenant, 'workflow')).value;
     const toOutput = (verdict: DecisionOutcome, waitSeconds = 1, runAt = now) => ({
@@ -52,14 +53,17 @@ export const readDecision = defineStep({
       notBefore: getEarliestRunTime(workflow.windows, runAt > now ? runAt : now),
     });
     const hasUserSteps = getRequestedSteps(proposal) !== undefined;
-    const getDelay = (deadlines: Parameters<typeof getWaitSeconds>[0], openedAt: Instant) =>
-      Math.min(getWaitSeconds(deadlines, now), hasUserSteps ? getWatchDelay(openedAt, now) : Infinity);
+    const getDelay = (deadlines: Parameters<typeof getWaitSeconds>[0]) =>
+      Math.min(
+        getWaitSeconds(deadlines, now),
+        hasUserSteps ? getWatchDelay(initial.remediation.value.openedAt, now) : Infinity,
+      );
     // Looking at the targets again is harmless, and a receipt for each look would fill the incident's partition.
     const key = keys.approvalRequest(tenant, incident, id);
     const watched = hasUserSteps ? (await loadItem(store, schemas.approvalRequest, key))?.value : undefined;
     if (watched?.status === 'done') return toOutput('watch');
     if (watched && isOpen(watched) && (watched.followUps?.[0]?.at ?? watched.expiresAt) > now)
-      return toOutput('watch', getDelay(watched, watched.openedAt));
+      return toOutput('watch', getDelay(watched));
 
     const receipt = `${getStepIdempotencyKey('read-decision', input)}#${id}`;
     return commit<ApprovalStepOutput<DecisionOutcome>>(store, { tenant, incident, receipt }, async () => {
@@ -69,12 +73,12 @@ export const readDecision = defineStep({
       // The workflow goes on to open the request. This follows a new confirmation or a stray callback.
       if (request === undefined) {
         const deadlines = planDeadlines(workflow, workflow.approvalTimeoutSeconds[proposal.plan.action.risk], now);
-        return { output: toOutput('pending', getDelay(deadlines, now)) };
+        return { output: toOutput('pending', getDelay(deadlines)) };
       }
       if (request.value.status === 'done') return { output: toOutput('watch') };
       if (isOpen(request.value) && request.value.expiresAt > now)
         return {
-          output: toOutput('pending', getDelay(request.value, request.value.openedAt)),
+          output: toOutput('pending', getDelay(request.value)),
           ...(await buildFollowUps(store, request, { title: proposal.plan.title, now })),
         };
       const { verdict, ...changes } = await settle(store, context, request, now);

@@ -45,7 +45,7 @@ export const rollBack = defineStep({
           schemas.verification,
           keys.verification(tenant, incident, proposal.id),
         );
-        const summary = `${verification?.value.verdict === 'worse' ? 'The fix made things worse. ' : ''}Undo it yourself, because a user ran it.`;
+        const summary = `${verification?.value.verdict === 'worse' ? 'The fix made things worse. ' : ''}Only a user can undo it.`;
         const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
         const confirmation = {
           ...result.confirmation,

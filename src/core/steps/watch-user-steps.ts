@@ -3,7 +3,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
 import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
-import { loadObjections } from '../approvals/objections.ts';
+import { loadObjections, loadPauseObjections } from '../approvals/objections.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { StepState } from '../execution/executors/executor.ts';
@@ -77,30 +77,33 @@ export const watchUserSteps = defineStep({
     // The workflow goes on to read a decision that has just been made.
     if (!isOpen(request.value) && status !== 'done') return { verdict: 'wait' };
 
-    const { alerts, resolvedAlerts = 0 } = initial.incident.value;
     const states = await observeSteps(userSteps, { ports, proposal });
     const conclusion = concludeUserSteps({
       steps: listRequestedSteps(proposal.plan, userSteps),
       states,
       report,
-      hasResolved: request.value.kind === 'suggestion' && alerts > 0 && resolvedAlerts >= alerts,
       now,
     });
     if (conclusion === undefined && report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
     if (conclusion === undefined) {
-      if (request.value.kind !== 'suggestion') return { verdict: 'wait' };
-      await updateObjections(ports, initial, request, now);
-      if (states.every(isWaiting)) await renewBaseline(ports, initial, { ...request.value, userSteps }, now);
+      const seen = userSteps.positions.filter((_, order) =>
+        states.slice(0, order + 1).every(({ is }) => is === 'applied'),
+      );
+      await updateRequest(ports, initial, request, seen, now);
+      if (request.value.kind === 'suggestion' && states.every(isWaiting))
+        await renewBaseline(ports, initial, userSteps, now);
       return { verdict: 'wait' };
     }
-    const ranAfter = estimateStart(states, request.value, now);
+    const ranAfter = estimateStart(states, initial.remediation.value, report, now);
     return commit<Output>(store, scope, async () => {
       const latest = await requireItem(store, schemas.approvalRequest, key, `approval request ${requestId}`);
       if (latest.value.status !== status) throw answeredError();
       const context = await loadRemediationContext(store, input);
-      return latest.value.kind === 'suggestion' && !conclusion.hasStarted && conclusion.problem !== undefined
-        ? buildWithdrawal(store, context, latest, conclusion.problem, now)
-        : buildResults(store, context, latest, { ...conclusion, userSteps, ranAfter }, now);
+      const { hasStarted, problem } = conclusion;
+      if (latest.value.kind !== 'suggestion' || hasStarted || problem === undefined)
+        return buildResults(store, context, latest, { ...conclusion, userSteps, ranAfter }, now);
+      const isEdited = states.some(({ is }) => is === 'stale');
+      return buildWithdrawal(store, context, latest, { reason: problem, isEdited }, now);
     });
   },
 });
@@ -131,11 +134,11 @@ async function storeBaseline(ports: StepPorts<typeof id>, context: RemediationCo
 async function renewBaseline(
   ports: StepPorts<typeof id>,
   context: RemediationContext,
-  { openedAt, userSteps }: ApprovalRequest & { userSteps: UserSteps },
+  userSteps: UserSteps,
   now: Instant,
 ): Promise<void> {
   const stored = await loadItem(ports.store, schemas.verification, getBaselineKey(context));
-  if (stored === undefined || !isBaselineOld(stored.value.startedAt, openedAt, now)) return;
+  if (stored === undefined || !isBaselineOld(stored.value.startedAt, context.remediation.value.openedAt, now)) return;
   const baseline = await measureBaseline(ports, context, now).catch((error) => {
     if (toMendgateError(error).code === 'Internal') throw error;
   });
@@ -146,32 +149,48 @@ async function renewBaseline(
 
 const isWaiting = ({ is }: StepState): boolean => is === 'waiting';
 
-/** A freeze can begin, and the policy can change, while a suggestion is open. */
-async function updateObjections(
+/** While a request is open, a user can run some of its steps, a freeze can begin, and the policy can change. */
+async function updateRequest(
   ports: StepPorts<typeof id>,
   context: RemediationContext,
   request: Stored<ApprovalRequest>,
+  seen: number[],
   now: Instant,
 ): Promise<void> {
-  const proposal = context.proposal.value;
-  const policy = await decideAgain(ports, proposal, { facts: getProposalFacts(context), now });
-  const objections = await loadObjections(ports, proposal, policy);
-  if (isJsonEqual(objections, request.value.objections)) return;
+  const next = {
+    ...request.value,
+    seen: seen.length > 0 ? seen : undefined,
+    objections: await findObjections(ports, context, request.value, now),
+  };
+  if (isJsonEqual(next.seen, request.value.seen) && isJsonEqual(next.objections, request.value.objections)) return;
   // After a conflict, the next look tries again.
-  await ports.store.write([updateItem(schemas.approvalRequest, request, { ...request.value, objections })]);
+  await ports.store.write([updateItem(schemas.approvalRequest, request, next)]);
+}
+
+/** Nothing stands between a user and an undo. A plan that has started has its approvals. */
+async function findObjections(
+  ports: StepPorts<typeof id>,
+  context: RemediationContext,
+  { kind, userSteps }: ApprovalRequest,
+  now: Instant,
+): Promise<string[] | undefined> {
+  if (userSteps?.direction === 'rollback') return undefined;
+  const [proposal, facts] = [context.proposal.value, getProposalFacts(context)];
+  if (kind === 'suggestion') return loadObjections(ports, proposal, await decideAgain(ports, proposal, { facts, now }));
+  return loadPauseObjections(ports, proposal, facts, now);
 }
 
 async function buildWithdrawal(
   store: Store,
   context: RemediationContext,
   request: Stored<ApprovalRequest>,
-  reason: string,
+  { reason, isEdited }: { reason: string; isEdited: boolean },
   now: Instant,
 ): Promise<ChangeSet<Output>> {
   const { proposal } = context;
   return {
     // An edit of the target may be a fix of the user's own, which has yet to take effect.
-    output: { verdict: 'changed', waitSeconds: settleSeconds },
+    output: { verdict: 'changed', waitSeconds: isEdited ? settleSeconds : 1 },
     writes: [
       ...(await acknowledgeRequest(store, request, { status: 'superseded', withdrawnBecause: reason }, now)),
       updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated' }),
@@ -186,19 +205,17 @@ async function buildResults(
   store: Store,
   context: RemediationContext,
   request: Stored<ApprovalRequest>,
-  { results, hasStarted, problem, userSteps, ranAfter }: UserStepResults & { userSteps: UserSteps; ranAfter: Instant },
+  { results, problem, userSteps, ranAfter }: UserStepResults & { userSteps: UserSteps; ranAfter: Instant },
   now: Instant,
 ): Promise<ChangeSet<Output>> {
   const proposal = context.proposal.value;
   const { direction, positions } = userSteps;
   const { kind, report } = request.value;
   const isSuggestion = kind === 'suggestion';
-  const operations = results.map((result, order) => {
-    // No step of Mendgate depends on one that was left out of a suggestion, so the rest is verified.
-    const outcome = isSuggestion && result.outcome === 'refused' ? 'not_needed' : result.outcome;
-    return buildResult({ proposal, index: positions[order] ?? 0, direction }, { ...result, outcome }, id, now);
-  });
-  const isDone = problem === undefined || (isSuggestion && hasStarted);
+  const operations = results.map((result, order) =>
+    buildResult({ proposal, index: positions[order] ?? 0, direction }, result, id, now),
+  );
+  const isDone = problem === undefined;
   const ending = isDone ? ({ status: 'done' } as const) : ({ status: 'withdrawn', withdrawnBecause: problem } as const);
   const isUnreported = isDone && report === undefined;
   return {

@@ -33,6 +33,13 @@ const ambiguities: readonly Ambiguity[] = [
       'The only sign of a failure is that the log ends with one denial. A later line shows that the program went on.',
   },
   {
+    recordings: ['no-data-from-an-idle-function'],
+    additions: ['recent-error'],
+    rules: ['evidence'],
+    reason:
+      'The function counts as healthy because its last run had no error. With the added one, that is no longer true.',
+  },
+  {
     recordings: ['030-variable-is-set'],
     additions: ['old-error'],
     rules: ['evidence'],

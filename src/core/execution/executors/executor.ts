@@ -40,10 +40,13 @@ export interface ObserveContext extends Pick<DryRunContext, 'proposal' | 'index'
   direction: OperationRecord['direction'];
 }
 
-/** Whether a target shows a step. `waiting` means that the step could still run, and `stale` that it no longer can. */
+/**
+ * Whether a target shows a step. `waiting` means that the step could still run, and `stale` that it no longer can.
+ * `unknown` means that Mendgate cannot see the step, and `unreadable` that a read has failed.
+ */
 export type StepState =
   | { is: 'applied'; output?: StepOutput }
-  | { is: 'waiting' | 'unknown' }
+  | { is: 'waiting' | 'unknown' | 'unreadable' }
   | { is: 'stale'; message: string };
 
 /** The result of one call to an executor. */

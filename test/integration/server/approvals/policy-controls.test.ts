@@ -220,7 +220,7 @@ test('a preview applies a draft policy and draft autonomy together, and ignores 
   const replayWith = async (changes: object) =>
     (await replay({ policy, autonomy: { ...saved, ...changes } })).changes[0]?.after;
   expect(await replayWith({})).toMatchObject({ verdict: 'allow' });
-  expect(await replayWith({ mode: 'assistant' })).toMatchObject({ verdict: 'refuse' });
+  expect(await replayWith({ mode: 'assistant' })).toMatchObject({ verdict: 'suggest' });
   expect((await replayWith({ minConfidence: 1 }))?.reason).toContain('below the minimum');
 
   const autonomy = { ...saved, alwaysSafe: [{ action: 'workload.restart', namespace: 'shop' }] };

@@ -72,8 +72,7 @@ test('the incident and its notifications show the change to the failing workload
     expect(mail).toContain(quoted);
     expect(card).not.toContain(quoted);
   }
-  for (const message of [mail, card])
-    expect(message).toMatch(/request expired.*kubectl --context demo -n shop.*replica count/s);
+  for (const message of [mail, card]) expect(message).toMatch(/request expired.*replica count/s);
 });
 
 const denied = new MendgateError('Forbidden', 'the history was denied', 'Allow it.');

@@ -91,7 +91,7 @@ describe('a resource that the rules did not collect', () => {
   test.each([null, workerObject])('cannot be changed (target %j)', async (target) => {
     const plan = [{ action: 'ecs.redeploy', target, params: {} }];
     const run = await investigate(readHiddenWorker(), calls, { object: workerObject, quote: 'CPUUtilization', plan });
-    expect(run.getSent()).toContain('only manual steps can change it');
+    expect(run.getSent()).toContain('so it cannot be the target of a step');
     expect(run.finding).toMatchObject({ origin: 'llm', actions: [] });
   });
 

@@ -70,7 +70,7 @@ const denyOddLimit = (ports: Ports): Ports => ({
         ...cluster,
         async patch(ref, ops, options) {
           if (JSON.stringify(ops).includes('777Mi'))
-            throw new MendgateError('Forbidden', 'denied by admission', 'Injected.');
+            throw new MendgateError('Unprocessable', 'denied by admission', 'Injected.');
           return cluster.patch(ref, ops, options);
         },
       };

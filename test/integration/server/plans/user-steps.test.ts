@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediation/step.ts';
@@ -66,6 +67,9 @@ describe('a suggested plan', () => {
     expect((await server.untilEnded()).status).toBe('recovered');
     expect(server.listEvents('steps_observed')).toHaveLength(1);
     expect(server.listOwnWrites()).toEqual([]);
+    // The user may still report it with the code that they were shown.
+    const late = { as: 'ada', body: { planHash: request.planHash } } as const;
+    expect((await server.send('POST', `/api/v1/approvals/${request.code}/report`, late)).body.status).toBe('done');
   });
 
   test('cannot be approved, and only an approver can report it', async () => {
@@ -128,6 +132,55 @@ describe('a suggested plan', () => {
     expect([status, reason]).toEqual(['escalated', expect.stringMatching(/nobody ran the suggested plan/i)]);
     expect(server.published.length - entries).toBeLessThan(15);
   });
+});
+
+describe('a suggested plan of which a user has run only the first step', () => {
+  async function runFirstStep() {
+    const server = await startUserStepServer({
+      config: inAssistantMode,
+      wrapPorts: (ports) =>
+        withSteps(ports, async (steps, cluster) => {
+          const all = await addPreparation(steps, cluster);
+          return all.filter(({ type }) => type === 'kubernetes.patch').reverse();
+        }),
+    });
+    const request = await server.openApprovalRequest();
+    await server.runSteps({ ...request, userSteps: { direction: 'forward', positions: [0] } });
+    return { server, request };
+  }
+
+  test('stays open although the diagnosis changes, and asks only for the rest', async () => {
+    const { server, request } = await runFirstStep();
+    await pass(server, 150);
+    const { body } = await server.send('GET', `/api/v1/approvals/${request.code}`, { as: 'ada' });
+    expect(body).toMatchObject({ status: 'pending', steps: [{ hasRun: true }, { hasRun: false, asked: 'forward' }] });
+  });
+
+  test('is not verified as a whole if the user reports all of it', async () => {
+    const { server, request } = await runFirstStep();
+    await server.report(request, 'ada');
+    const { detail } = await server.until('its end', async () => server.listEvents('execution_finished')[0]);
+    expect(detail).toMatchObject({ verdict: 'partial', message: expect.stringContaining('did not reach') });
+  });
+});
+
+test('a report does not stand in for a change while the read of its target fails', async () => {
+  let isDown = false;
+  const timeOut = () => Promise.reject(new MendgateError('Unavailable', 'the request timed out', 'Try again.'));
+  const server = await startUserStepServer({
+    config: inAssistantMode,
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: { open: (...args) => (isDown ? timeOut() : ports.clusters.open(...args)) },
+    }),
+  });
+  const request = await server.openApprovalRequest();
+  isDown = true;
+  await server.report(request, 'ada');
+  await pass(server, 15);
+  isDown = false;
+  await server.untilNextRequest(request);
+  expect(server.listEvents('execution_finished')).toEqual([]);
 });
 
 describe('a command whose effect Mendgate cannot see', () => {
@@ -194,7 +247,7 @@ test('a freeze that begins while a plan is suggested must be acknowledged, and t
   expect(notices.map(({ to }) => to)).toEqual(['bob@example.com']);
 });
 
-test('a mixed plan is approved, pauses at the step of a user, and then goes on', async () => {
+async function pauseMixedPlan() {
   const server = await startUserStepServer({
     config: allowPreparation,
     wrapPorts: (ports) =>
@@ -209,14 +262,25 @@ test('a mixed plan is approved, pauses at the step of a user, and then goes on',
     as: 'ada',
     body: { verdict: 'approved', planHash: approval.planHash, confirm: true },
   });
-  const pause = await server.untilNextRequest(approval);
+  return { server, pause: await server.untilNextRequest(approval) };
+}
+
+test('the kill switch objects to the step of a user in a mixed plan', async () => {
+  const { server, pause } = await pauseMixedPlan();
+  await server.send('PUT', '/api/v1/kill-switch', { as: 'bob', body: { stopped: true } });
+  await pass(server, 10);
+  expect((await reload(server, pause)).objections).toEqual(['The kill switch is on.']);
+});
+
+test('a mixed plan is approved, pauses at the step of a user, and then goes on', async () => {
+  const { server, pause } = await pauseMixedPlan();
   expect(pause).toMatchObject({ kind: 'confirmation', userSteps: { direction: 'forward', positions: [1] } });
   await pass(server, 30);
   expect(server.listOwnWrites()).toHaveLength(1);
   await server.runSteps(pause);
   expect((await server.untilEnded()).status).toBe('recovered');
   expect(server.listOwnWrites()).toHaveLength(3);
-  expect(await loadEpisodes(server.ports.store, tenant, approval.incident)).toMatchObject([
+  expect(await loadEpisodes(server.ports.store, tenant, pause.incident)).toMatchObject([
     { decision: 'approved', outcome: 'success', isByUser: true, canEarnAutonomy: false },
   ]);
 });
