@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatPlan } from '../../../../src/cli/output/plan.ts';
+import { formatPlan, listShortPlanBlocks } from '../../../../src/cli/output/plan.ts';
 import { getFormatOptions } from '../../../../src/cli/output/screen.ts';
 import { shortenDiff } from '../../../../src/cli/output/short-diff.ts';
 import { toApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
@@ -32,6 +32,17 @@ test('a plan has one rating, and its risk and confidence are details', () => {
   const verbose = getFormatOptions(true);
   expect(formatPlan({ plan }, verbose)).toMatch(/Risk: low\s+Confidence: 80%/);
   expect(formatPlan({ plan: { ...plan, toConfirm: ['Its data is lost.'] } }, verbose)).toContain('Risk: elevated');
+});
+
+test('a shortened plan keeps the rating of the warnings that it only counts', () => {
+  const warnings = [{ rule: 'setting' as const, message: 'In MODE, change "a" to "b".' }];
+  const blocks = listShortPlanBlocks(
+    { plan: { ...plan, diff: '-a\n+b', warnings } },
+    '',
+    ['Rating'],
+    getFormatOptions(false),
+  );
+  expect(blocks.flatMap(({ lines }) => lines).join()).toMatch(/Rating +Review/);
 });
 
 /** Formats a checkpoint that follows a step with this output. */
