@@ -264,7 +264,7 @@ for (const [name, setUp] of Object.entries(cases))
   });
 
 test('a command does nothing in another account', async () => {
-  const [step] = (await cases['ecs.scale']?.('elsewhere')) as [AwsStep];
+  const [step = expect.unreachable()] = (await cases['ecs.scale']?.('elsewhere')) ?? [];
   const result = await emulator().paste({ ...step, ref: { ...step.ref, account: '999999999999' } }, 'forward');
   expect(result).toMatchObject({ code: 1, stderr: 'Sign in to AWS account 999999999999 first.\n' });
   expect(await emulator().observe(step, 'forward')).toEqual({ is: 'waiting' });
