@@ -69,15 +69,13 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   expect(posts).toEqual([]);
   await button('Approve and generate plan').click();
   await triage.waitFor({ state: 'hidden' });
+  await button('Approve').waitFor();
   await page.getByText('Plan details', { exact: true }).first().click();
   await page.getByText('A user corrected the likely cause: The cache grew').waitFor();
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
   await button('Additional details').click();
-  await page
-    .getByText(/^REVIEW: /)
-    .first()
-    .waitFor();
+  await page.getByText('REVIEW', { exact: true }).first().waitFor();
 
   await button('Edit').click();
   allowPageErrors(page, failedRequest(400), failedRequest(422));
@@ -132,7 +130,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await page.getByText('Plan details', { exact: true }).first().click();
   await button('Additional details').first().click();
   await page
-    .getByText(/ON_CALL_\w+: Approval is required/)
+    .getByText(/^ON_CALL_\w+$/)
     .first()
     .waitFor();
   await button('Approve').click();

@@ -43,12 +43,13 @@ describe.each(releases)('the data directory of %s', (release) => {
     const data = await resume(release);
     const server = await start(data);
     for (const path of listPaths) await server.get(path);
-    const { items } = await server.get<{ items: { name: string; planHash: string; incident: string; risk: string }[] }>(
+    const { items } = await server.get<{ items: { name: string; planHash: string; incident: string; kind: string }[] }>(
       '/api/v1/approvals',
     );
-    expect(items).not.toEqual([]);
+    const plans = items.filter(({ kind }) => kind === 'plan_approval');
+    expect(plans).not.toEqual([]);
     const details = await Promise.all(
-      items.map(async (request) => {
+      plans.map(async (request) => {
         const decision = { verdict: 'approved', planHash: request.planHash };
         expect((await server.send('POST', `/api/v1/approvals/${request.name}/decision`, decision)).status).toBe(200);
         return `/api/v1/incidents/${request.incident}`;
