@@ -275,7 +275,7 @@ describe('stand-ins', () => {
       })),
     );
     await server.alert('PrometheusBadConfig');
-    expect((await server.finish()).steps[0]).toMatchObject({ type: 'manual', checkpoint: { status: 'approved' } });
+    expect((await server.finish()).steps[0]).toMatchObject({ type: 'manual', checkpoint: { status: 'done' } });
   });
 
   async function connectLambda(server: Server): Promise<void> {

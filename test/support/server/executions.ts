@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
 import { Execution, ExecutionList } from '../../../src/contracts/api/executions.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { buildAlertmanagerPayload, startTestServer } from './http.ts';
 import { findEndedIncident, findPendingApproval, type TestServerOptions } from './test-server.ts';
 
@@ -27,7 +28,13 @@ export async function startRunbookServer({ config = (defaults) => defaults, ...o
   const advance = () =>
     server.until('a request or the end', async () => (await findPendingApproval(server)) ?? findEndedIncident(server));
   async function answer(request: ApprovalRequest, verdict = 'approved'): Promise<void> {
-    const response = await server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash } });
+    const { planHash, userSteps } = request;
+    const response = await (userSteps && verdict === 'approved'
+      ? server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/report`, {
+          as: 'ada',
+          body: { planHash },
+        })
+      : server.decide(request, { as: 'ada', body: { verdict, planHash } }));
     expect(response.status, response.bytes.toString()).toBeLessThan(300);
   }
   return {
@@ -51,7 +58,7 @@ export async function startRunbookServer({ config = (defaults) => defaults, ...o
       if ('planHash' in next) return next;
       throw new Error(`the incident ended: ${next.reason}`);
     },
-    /** Approves every request until the incident ends, and checks the outcome. */
+    /** Approves every request, or reports its steps as run, until the incident ends, and checks the outcome. */
     async finish(outcome = 'recovered'): Promise<Execution> {
       for (let next = await advance(); 'planHash' in next; next = await advance()) await answer(next);
       const result = await execution();

@@ -289,8 +289,7 @@ describe.concurrent('GitOps', () => {
       url: 'https://127.0.0.1@evil.example/acme/manual',
     });
     expect(request.plan.solution).toContain('evil.example/acme/manual is not connected');
-    await approve(request);
-    await waitForEmail(request.incident, 'commit the patch of');
+    await waitForEmail(request.incident, 'Suggested fix, not applied', 'Commit the patch of');
     host.commit({
       'app/fix.yaml': request.plan.steps.flatMap((step) => getPatchToCommit(step) ?? []).join('---\n'),
       'app/kustomization.yaml': 'resources: [../base]\npatches: [{path: fix.yaml}]',

@@ -85,7 +85,7 @@ async function planUndo(healthy: KubeObject[], live: KubeObject[], commits = [so
 }
 
 const joined = [{ title: expect.stringContaining('The edit is proven') }, { committedBy: 0 }];
-const manual = [{ title: expect.stringMatching(/^Wait for you to run "git revert \w{40}"/) }, { committedBy: 0 }];
+const manual = [{ title: expect.stringMatching(/^Run "git revert \w{40}"/) }, { committedBy: 0 }];
 
 test('one pull request changes all objects and waits for each, and so does its rollback', async () => {
   const live = [settings('slow'), cart('2')];
