@@ -180,15 +180,15 @@ async function alert(namespace: string): Promise<ApprovalDetails> {
     );
   await pollUntil('a crash loop', isCrashing, wait);
   await server.sendAlert(buildAlertPayload(namespace, 'cart'));
-  return waitForRequest(namespace, 'plan_approval');
+  return waitForRequest(namespace, 'plan_approval', 'suggestion');
 }
 
-function waitForRequest(namespace: string, kind: string): Promise<ApprovalDetails> {
+function waitForRequest(namespace: string, ...kinds: string[]): Promise<ApprovalDetails> {
   const find = async () =>
     (await server.get<ListResponse<ApprovalDetails>>('/api/v1/approvals')).items.find(
-      (item) => item.plan.target.namespace === namespace && item.kind === kind,
+      (item) => item.plan.target.namespace === namespace && kinds.includes(item.kind),
     );
-  return pollUntil(`a ${kind} in ${namespace}`, find, wait);
+  return pollUntil(`a ${kinds.join(' or ')} in ${namespace}`, find, wait);
 }
 
 const approve = ({ name, planHash }: ApprovalDetails) =>
