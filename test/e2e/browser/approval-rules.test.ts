@@ -86,7 +86,7 @@ test.for([
 
     await click('Edit operating mode');
     await dialog.getByRole('radio', { name: 'Assistant' }).check();
-    await see('Refused (');
+    await see('Suggested (');
     await submitDialog(page, 'Save operating mode');
     await see('which overrules these rules');
     await click('Bands and their flags');
