@@ -60,7 +60,8 @@ test('an edited plan is checked again and runs at the scheduled time', async () 
   expect(await post(edited, 'decision', { verdict: 'approved', runAt, confirm: true })).toMatchObject({ status: 200 });
   await pollUntil('the write', async () => listWrites(namespace).length > 0, polling);
   expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(runAt));
-  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'recovered' });
+  // Without memory metrics, verification first waits 75 seconds for a leak to reach the higher limit.
+  expect(await deployment.waitForIncidentEnd(namespace, token, 180_000)).toMatchObject({ status: 'recovered' });
   const cart = await createWorkloadClient(deployment.admin, namespace).deployment('cart');
   expect(JSON.stringify(cart.spec)).toContain('300Mi');
 });
