@@ -1070,3 +1070,49 @@ groups:
         verbs:
           - create
           - delete
+kinds:
+  namePattern: ^[a-z][a-z0-9-]{0,62}([.][a-z0-9][a-z0-9-]{0,62}){1,8}$
+  corePlurals:
+    - pods
+    - services
+    - events
+    - nodes
+    - namespaces
+    - serviceaccounts
+    - configmaps
+    - persistentvolumeclaims
+    - persistentvolumes
+    - resourcequotas
+    - limitranges
+    - endpoints
+    - replicationcontrollers
+    - secrets
+  templatePattern: ^(deployments[.]apps|statefulsets[.]apps|daemonsets[.]apps|rollouts[.]argoproj[.]io|cronjobs[.]batch|jobs[.]batch)$
+  read:
+    verbs:
+      - get
+      - list
+    refusals:
+      - pattern: ^secrets[.]core$|[.](rbac[.]authorization|authentication)[.]k8s[.]io$
+        reason: gives access to credentials or permissions, so it cannot be granted
+  write:
+    verbs:
+      - get
+      - list
+      - patch
+      - create
+      - delete
+    refusals:
+      - pattern: ^secrets[.]core$|[.](rbac[.]authorization|authentication)[.]k8s[.]io$
+        reason: gives access to credentials or permissions, so it cannot be granted
+      - pattern: "[.]admissionregistration[.]k8s[.]io$"
+        reason: decides what the API server admits, so Mendgate never writes it
+      - pattern: ^(nodes[.]core|nodes[.]metrics[.]k8s[.]io|namespaces[.]core|persistentvolumes[.]core|ingressclasses[.]networking[.]k8s[.]io|storageclasses[.]storage[.]k8s[.]io|priorityclasses[.]scheduling[.]k8s[.]io|apiservices[.]apiregistration[.]k8s[.]io|validatingwebhookconfigurations[.]admissionregistration[.]k8s[.]io|mutatingwebhookconfigurations[.]admissionregistration[.]k8s[.]io|clusterroles[.]rbac[.]authorization[.]k8s[.]io|clusterrolebindings[.]rbac[.]authorization[.]k8s[.]io)$
+        reason: is cluster-scoped, and a kind is granted only in namespaces
+  podDryRun:
+    apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - create

@@ -13,8 +13,11 @@ cluster:
   context: ""
   # The namespaces to read. Empty means all. Secrets are never readable.
   namespaces: []
-  # The action groups that approved plans may use, each with its namespaces, such as {workloads: [shop]}.
-  # The namespaces must exist. ["*"] means the whole cluster. Without any, Mendgate is read-only.
+  # Further kinds to read and record, such as [kafkatopics.kafka.strimzi.io].
+  read: []
+  # The action groups and kinds that approved plans may use, each with its namespaces, such as
+  # {workloads: [shop], clusters.postgresql.cnpg.io: [shop]}. The namespaces must exist. For an action group, ["*"] means
+  # the whole cluster. Without any, Mendgate is read-only.
   allow: {}
   # Evidence sources, such as [{type: prometheus, url: "http://prometheus.monitoring:9090"}]. See docs/reference/catalog.md.
   evidence: []

@@ -29,6 +29,8 @@ const rbacApi = 'rbac.authorization.k8s.io';
 export interface AccessOptions {
   /** Limits read access to these namespaces and to cluster-scoped objects. */
   readonly namespaces?: readonly string[] | undefined;
+  /** What may be read besides the kinds that Mendgate always reads. */
+  readonly reads?: readonly RbacRule[] | undefined;
   /** Creates a ServiceAccount per identity in this namespace, and binds those instead of groups. */
   readonly serviceAccounts?: string | undefined;
 }
@@ -45,7 +47,8 @@ function buildMetadata(name: string, serviceAccounts: string | undefined, group?
     name: serviceAccounts === undefined ? name : `${name}.${serviceAccounts}`,
     labels: {
       'app.kubernetes.io/part-of': 'mendgate',
-      ...(group !== undefined && { 'mendgate/action-group': group }),
+      // The name of a kind can be longer than a label allows.
+      ...(group !== undefined && !group.includes('.') && { 'mendgate/action-group': group }),
       ...(serviceAccounts !== undefined && { [accountsLabel]: serviceAccounts }),
     },
   };
@@ -68,7 +71,7 @@ function buildAccounts(namespace: string): Manifest[] {
   return [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...accounts];
 }
 
-/** Builds an identity's read role, or its role for an action group, with one binding per granted namespace. */
+/** Builds an identity's read role, or its role for a grant, with one binding per granted namespace. */
 function buildRole(
   identity: ClusterIdentity,
   rules: readonly RbacRule[],
@@ -196,7 +199,7 @@ const toCelCondition = ({ kind, name }: Subject): string =>
  * identity never has unrestricted write access. Without grants, all identities are read-only.
  */
 export function buildManifests(grants: readonly GroupGrant[] = [], access: AccessOptions = {}): Manifest[] {
-  const { namespaces, serviceAccounts } = access;
+  const { namespaces, serviceAccounts, reads = [] } = access;
   const account: Subject = {
     kind: 'User',
     name: `system:serviceaccount:${serviceAccounts}:${getAccountName('dryRun')}`,
@@ -206,13 +209,15 @@ export function buildManifests(grants: readonly GroupGrant[] = [], access: Acces
       ? buildDryRunPolicy()
       : [...buildDryRunPolicy([account], serviceAccounts), ...buildAccounts(serviceAccounts)]),
     ...clusterIdentities.flatMap((identity) => [
-      ...buildRole(identity, readerPermissions, access),
+      ...buildRole(identity, [...readerPermissions, ...reads], access),
       ...(namespaces ? buildRole(identity, clusterWidePermissions, { serviceAccounts, suffix: 'cluster-wide' }) : []),
     ]),
-    ...grants.flatMap((grant) => [
-      ...buildRole('dryRun', grant.dryRun, { ...grant, serviceAccounts }),
-      ...buildRole('executor', grant.executor, { ...grant, serviceAccounts }),
-    ]),
+    ...grants.flatMap((grant) =>
+      clusterIdentities.flatMap((identity) => {
+        const rules = grant[identity];
+        return rules ? buildRole(identity, rules, { ...grant, serviceAccounts }) : [];
+      }),
+    ),
   ];
 }
 

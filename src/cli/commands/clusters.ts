@@ -18,9 +18,10 @@ type ConnectOptions = AccessRequest & {
 const accessOptions = [
   new Option('-n, --namespace <name...>', 'Limit access to these namespaces and to cluster-scoped objects'),
   new Option(
-    '--allow <group...>',
-    'Action groups to grant, as GROUP, GROUP=NAMESPACE,... or all (see "catalog actions"); without it, access is read-only',
+    '--allow <grant...>',
+    'Action groups to grant, as GROUP, GROUP=NAMESPACE,... or all (see "catalog actions"), and kinds, as PLURAL.APIGROUP=NAMESPACE,...; without it, access is read-only',
   ),
+  new Option('--read <kind...>', 'Further kinds to read and record, as PLURAL.APIGROUP'),
 ];
 
 /** The `clusters` commands. */
@@ -117,6 +118,7 @@ export const clustersCommand = defineCommand({
       examples: [
         'clusters manifests | kubectl apply -f -',
         'clusters manifests --allow workloads routing=shop,billing | kubectl apply -f -',
+        'clusters manifests --allow clusters.postgresql.cnpg.io=shop --read kafkatopics.kafka.strimzi.io',
       ],
       run: (session, options: AccessRequest) => printManifests(session, options),
     }),

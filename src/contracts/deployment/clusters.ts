@@ -203,11 +203,14 @@ export interface RbacRule {
   readonly verbs: readonly string[];
 }
 
-/** The write access that one action group needs, and where it is granted. */
+/** The access that one action group or kind needs, and where it is granted. */
 export interface GroupGrant {
+  /** The action group, or the kind as `PLURAL.GROUP`. */
   readonly group: string;
   /** Absent means the whole cluster. */
   readonly namespaces?: readonly string[];
+  /** Set for a kind, which the reader may not be able to read otherwise. */
+  readonly reader?: readonly RbacRule[];
   readonly dryRun: readonly RbacRule[];
   readonly executor: readonly RbacRule[];
 }

@@ -5,9 +5,7 @@ import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
-
-/** The dry run tests the pod template of these kinds by creating a Pod. */
-const templateKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout', 'CronJob', 'Job'];
+import { formatGrantName, hasPodTemplate, parseGrantName, podDryRunRule, resolveKindGrant } from './kind-grants.ts';
 
 const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rule) => ({ group, ...rule })));
 
@@ -15,36 +13,42 @@ const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rul
 export const listActionGroups = (): string[] => [...new Set(listAllWrites().map(({ group }) => group))];
 
 /**
- * Generates the RBAC rules of action groups from the catalog.
+ * Generates the RBAC rules of action groups from the catalog, and those of the kinds that are granted by name.
  *
- * @param requests - Each is `GROUP` for the whole cluster or `GROUP=NAMESPACE,...`. The group `all` is every group.
- * @throws MendgateError `InvalidInput` for an unknown group, an invalid namespace, or a namespace on a group that
- * changes cluster-scoped objects.
+ * @param requests - Each is `GROUP` for the whole cluster, `GROUP=NAMESPACE,...` or `PLURAL.APIGROUP=NAMESPACE,...`. The
+ * group `all` is every action group.
+ * @throws MendgateError `InvalidInput` for an unknown group, an invalid namespace, a namespace on a group that changes
+ * cluster-scoped objects, or a kind that cannot be granted.
  */
 export function resolveGrants(requests: readonly string[]): GroupGrant[] {
   const byGroup = Map.groupBy(requests.flatMap(parseRequest), ({ group }) => group);
   return [...byGroup].map(([group, scopes]) => {
-    const executor = buildRules(group);
-    const hasTemplates = listWrites(group).some(({ kind }) => templateKinds.includes(kind));
     const isClusterWide = scopes.some(({ namespaces }) => namespaces === undefined);
-    return {
-      group,
-      executor,
-      dryRun: hasTemplates ? [...executor, { apiGroup: '', resources: ['pods'], verbs: ['create'] }] : executor,
-      ...(!isClusterWide && { namespaces: [...new Set(scopes.flatMap(({ namespaces }) => namespaces ?? []))] }),
-    };
+    const namespaces = isClusterWide ? undefined : [...new Set(scopes.flatMap((scope) => scope.namespaces ?? []))];
+    if (!listActionGroups().includes(group)) return resolveKindGrant(group, namespaces);
+    const executor = buildRules(group);
+    const hasTemplates = listWrites(group).some(({ kind }) => hasPodTemplate(formatGrantName(kinds[kind])));
+    const dryRun = hasTemplates ? [...executor, podDryRunRule] : executor;
+    return { group, executor, dryRun, ...(namespaces && { namespaces }) };
   });
 }
 
 function parseRequest(request: string): { group: string; namespaces: string[] | undefined }[] {
   const [name = '', ...scope] = request.split('=');
   const namespaces = scope.length === 0 ? undefined : scope.join('=').split(',');
-  const known = listActionGroups();
-  if (name !== 'all' && !known.includes(name))
-    throw new MendgateError('InvalidInput', `unknown action group "${name}"`, `Use ${known.join(', ')} or all.`);
   const invalid = namespaces?.find((namespace) => !/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace));
   if (invalid !== undefined)
     throw new MendgateError('InvalidInput', `"${invalid}" is not a namespace name`, `Write ${name}=shop,billing.`);
+  const known = listActionGroups();
+  if (name !== 'all' && !known.includes(name)) {
+    const kind = parseGrantName(name);
+    if (kind !== undefined) return [{ group: kind, namespaces }];
+    throw new MendgateError(
+      'InvalidInput',
+      `"${name}" is neither an action group nor a kind`,
+      `Use ${known.join(', ')} or all. Name a kind as PLURAL.GROUP, without wildcards.`,
+    );
+  }
   const groups = (name === 'all' ? known : [name]).filter((group) => namespaces === undefined || isNamespaced(group));
   if (groups.length === 0)
     throw new MendgateError(

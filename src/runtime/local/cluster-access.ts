@@ -9,6 +9,7 @@ import { buildManifests, renderManifestsYaml } from '../../adapters/kubernetes/m
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { ClusterId } from '../../contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../contracts/tenancy/project.ts';
+import { resolveReads } from '../../core/planning/kind-grants.ts';
 import { resolveGrants } from '../../core/planning/permissions.ts';
 import { type LocalCluster, readClusterFile, reservedClusterIds, writeClusterFile } from './cluster-file.ts';
 
@@ -16,9 +17,10 @@ const AccessRequest = z.object({
   name: ClusterId.refine((id) => !reservedClusterIds.includes(id), 'is reserved').optional(),
   namespace: z.array(NamespaceName).min(1).max(500).optional(),
   allow: z.array(z.string()).default([]),
+  read: z.array(z.string()).default([]),
   serviceAccounts: NamespaceName.optional(),
 });
-/** The access to grant. An action group without namespaces of its own applies to `namespace`. */
+/** The access to grant. An action group or kind without namespaces of its own applies to `namespace`. */
 export type AccessRequest = z.input<typeof AccessRequest>;
 
 /** The cluster to connect, through an administrator's context. */
@@ -31,7 +33,7 @@ function resolveAccess(request: AccessRequest) {
     namespace: request.namespace?.flatMap((text) => text.split(',')),
   });
   if (!parsed.success) throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the options.');
-  const { namespace: namespaces, allow, serviceAccounts } = parsed.data;
+  const { namespace: namespaces, allow, read, serviceAccounts } = parsed.data;
   const grants = resolveGrants(
     allow.map((group) => (namespaces && !group.includes('=') ? `${group}=${namespaces.join()}` : group)),
   );
@@ -44,10 +46,10 @@ function resolveAccess(request: AccessRequest) {
       `--allow names namespace ${unreadable}, which Mendgate could not read`,
       'Add it to --namespace.',
     );
-  return { grants, access: { namespaces, serviceAccounts } };
+  return { grants, access: { namespaces, serviceAccounts, reads: resolveReads(read) } };
 }
 
-/** Renders the manifests for read access and the allowed action groups, as YAML documents or a JSON List. */
+/** Renders the manifests for read access and the allowed action groups and kinds, as YAML documents or a JSON List. */
 export function renderClusterManifests(format: 'yaml' | 'json', request: AccessRequest): string {
   const { grants, access } = resolveAccess(request);
   return format === 'yaml'

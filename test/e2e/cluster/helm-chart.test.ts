@@ -1,10 +1,12 @@
 // test/e2e/node/self-hosting.test.ts installs the chart.
+
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { buildManifests, type Manifest } from '../../../src/adapters/kubernetes/manifests.ts';
+import { resolveReads } from '../../../src/core/planning/kind-grants.ts';
 import { listActionGroups, resolveGrants } from '../../../src/core/planning/permissions.ts';
 import { ensureRenderers } from '../../../tools/gitops/install.ts';
 
@@ -27,9 +29,15 @@ const indexAccess = (manifests: Manifest[]) =>
 test.for([
   { request: 'workloads=shop', allow: { workloads: ['shop'] }, namespaces: ['shop', '123'] },
   { request: 'all', allow: Object.fromEntries(listActionGroups().map((group) => [group, ['*']])) },
-])('grants the same access as `clusters manifests --allow $request`', async ({ request, allow, namespaces }) => {
-  const expected = buildManifests(resolveGrants([request]), { namespaces, serviceAccounts: 'ops' });
-  expect(indexAccess(await render({ cluster: { allow, namespaces } }))).toEqual(indexAccess(expected));
+  {
+    request: 'configmaps=shop jobs.batch=shop,mail caches.example.com=mail',
+    allow: { configmaps: ['shop'], 'jobs.batch': ['shop', 'mail'], 'caches.example.com': ['mail'] },
+    read: ['endpoints', 'queues.example.com'],
+  },
+])('grants the same access as `clusters manifests --allow $request`', async ({ request, ...cluster }) => {
+  const access = { namespaces: cluster.namespaces, reads: resolveReads(cluster.read ?? []), serviceAccounts: 'ops' };
+  const expected = buildManifests(resolveGrants(request.split(' ')), access);
+  expect(indexAccess(await render({ cluster }))).toEqual(indexAccess(expected));
 });
 
 test('is read-only by default', async () => {
@@ -39,7 +47,11 @@ test('is read-only by default', async () => {
 test.for<[object, string]>([
   [{ cluster: { namespace: ['shop'] } }, 'namespace'],
   [{ cluster: { allow: { workloads: [] } } }, 'workloads'],
-  [{ cluster: { allow: { workload: ['shop'] } } }, 'not an action group'],
+  [{ cluster: { allow: { workload: ['shop'] } } }, 'neither an action group nor a kind'],
+  [{ cluster: { allow: { '*.example.com': ['shop'] } } }, 'without wildcards'],
+  [{ cluster: { allow: { 'caches.example.com': ['*'] } } }, 'names no namespaces'],
+  [{ cluster: { allow: { 'roles.rbac.authorization.k8s.io': ['shop'] } } }, 'cannot be granted'],
+  [{ cluster: { read: ['secrets'] } }, 'cannot be granted'],
   [{ cluster: { allow: { workloads: ['*'] }, namespaces: ['shop'] } }, 'outside cluster.namespaces'],
   [{ ingress: { host: 'https://mendgate.example.com' } }, 'host'],
 ])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));

@@ -44,3 +44,23 @@ subjects:
     namespace: {{ $.root.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
+
+{{/* The full name of the kind that .name stands for. It fails if .access ("read" or "write") cannot be granted to it. */}}
+{{- define "mendgate.kindName" }}
+{{- $name := has .name .kinds.corePlurals | ternary (print .name ".core") .name }}
+{{- if not (regexMatch .kinds.namePattern $name) }}
+  {{- fail (printf "%s Name a kind as PLURAL.GROUP, without wildcards." .invalid) }}
+{{- end }}
+{{- range (get .kinds .access).refusals }}
+  {{- if regexMatch .pattern $name }}
+    {{- fail (printf "%s %s." $name .reason) }}
+  {{- end }}
+{{- end }}
+{{- $name }}
+{{- end }}
+
+{{/* The RBAC rule with .verbs for the kind with the full name .name. */}}
+{{- define "mendgate.kindRule" }}
+{{- $parts := splitn "." 2 .name }}
+{{- dict "apiGroups" (list (eq $parts._1 "core" | ternary "" $parts._1)) "resources" (list $parts._0) "verbs" .verbs | toJson }}
+{{- end }}

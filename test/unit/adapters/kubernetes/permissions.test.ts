@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { buildManifests, renderManifestsYaml } from '../../../../src/adapters/kubernetes/manifests.ts';
 import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { resolveReads } from '../../../../src/core/planning/kind-grants.ts';
 import { describeMissingGrants, listActionGroups, resolveGrants } from '../../../../src/core/planning/permissions.ts';
 import { readText } from '../../../support/source-files.ts';
 
@@ -35,6 +36,36 @@ test('a grant covers only its group and namespaces', () => {
     'create pods/eviction in cluster',
   ]);
   expect(listWrites('mendgate:', ['all=shop']).join()).not.toContain('in cluster');
+});
+
+test('a kind can be written and read only in the namespaces of its grant', () => {
+  const requests = ['caches.example.com=a', 'configmaps=b'];
+  expect(listWrites('mendgate:executors', requests)).toEqual([
+    ...['patch caches in a', 'create caches in a', 'delete caches in a'],
+    ...['patch configmaps in b', 'create configmaps in b', 'delete configmaps in b'],
+  ]);
+  expect(listWrites('mendgate:readers', requests)).toEqual([]);
+  expect(
+    buildManifests(resolveGrants(requests)).filter(({ metadata }) => metadata.name.includes('reader-caches')),
+  ).toMatchObject([
+    { rules: [{ apiGroups: ['example.com'], resources: ['caches'], verbs: ['get', 'list'] }] },
+    { kind: 'RoleBinding', metadata: { namespace: 'a' } },
+  ]);
+});
+
+test.each([
+  ['secrets=shop', 'cannot be granted'],
+  ['secrets.core=shop', 'cannot be granted'],
+  ['rolebindings.rbac.authorization.k8s.io=shop', 'cannot be granted'],
+  ['mutatingadmissionpolicies.admissionregistration.k8s.io=shop', 'never writes'],
+  ['namespaces=shop', 'cluster-scoped'],
+  ['caches.example.com', 'names no namespaces'],
+  ['*.example.com=shop', 'neither an action group nor a kind'],
+  ['pods/exec.core=shop', 'neither an action group nor a kind'],
+])('refuses to grant the kind %s', (request, message) => expect(() => resolveGrants([request])).toThrow(message));
+
+test.each(['secrets', '*.example.com', 'caches'])('refuses to let the reader read %s', (name) => {
+  expect(() => resolveReads([name])).toThrow(expect.objectContaining({ code: 'InvalidInput' }));
 });
 
 test('no group reaches Secrets or roles or deletes data, and only the dry run creates pods', () => {
