@@ -3,6 +3,7 @@ import { type Instant, toInstant, toMillis } from '../../contracts/common/time.t
 import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { getIdentityName } from '../../contracts/deployment/clusters.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
+import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { advanceSimulation, isReconcileDue } from './controllers/deployment.ts';
@@ -166,7 +167,7 @@ function authorize(identity: ClusterIdentity, verb: RecordedCall['verb'], ref: O
   const granted =
     identity !== 'reader' && writableKinds[verb].includes(ref.kind) && (identity === 'executor' || dryRun);
   if (granted) return;
-  const { plural } = kinds[ref.kind];
+  const plural = isKnownKind(ref.kind) ? kinds[ref.kind].plural : ref.kind;
   const action = dryRun ? `${verb} ${plural} as a dry run` : `${verb} ${plural}`;
   throw new MendgateError(
     'Forbidden',

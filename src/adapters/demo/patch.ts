@@ -3,7 +3,7 @@ import { applyPatch } from 'rfc6902';
 import { unescapeToken } from 'rfc6902/pointer.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
-import { formatObjectRef, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import { formatObjectRef, Kind, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { admitConfigMap, admitDeployment, admitService, throwNotSimulated } from './admission.ts';
 import type { ControllerContext } from './controllers/replica-sets.ts';
@@ -100,7 +100,7 @@ export function patchObject(
   const record = deployments.get(key) ?? services.get(key) ?? configMaps.get(key);
   const before = getObject(createClusterView(controller, now), ref);
   if (record === undefined || before === undefined) {
-    const { group, plural } = kinds[ref.kind];
+    const { group, plural } = kinds[Kind.parse(ref.kind)];
     const resource = group === '' ? plural : `${plural}.${group}`;
     throw new MendgateError(
       'NotFound',

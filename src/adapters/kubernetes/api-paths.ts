@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import { type Kind, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 
 /** Returns the API path of a collection, object or subresource. */
@@ -20,6 +20,10 @@ export const getLegacyApiPath = (kind: Kind, namespace: string | undefined): str
 function buildPath(version: string, kind: Kind, namespace: string | undefined, rest: readonly string[]): string {
   return [getCollectionPath({ ...kinds[kind], kind, version }, namespace), ...rest.map(validateSegment)].join('/');
 }
+
+/** Returns the API path of an object of any type. */
+export const getObjectPath = (type: ResourceType, { namespace, name }: Omit<ObjectRef, 'kind'>): string =>
+  `${getCollectionPath(type, namespace)}/${validateSegment(name)}`;
 
 /** Returns the API path of a collection of any type. */
 export function getCollectionPath(type: ResourceType, namespace: string | undefined): string {

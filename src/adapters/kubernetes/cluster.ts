@@ -3,22 +3,16 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import {
-  formatObjectRef,
-  getApiVersion,
-  Kind,
-  KubeObject,
-  kinds,
-  type ObjectRef,
-  rbacGroup,
-} from '../../contracts/kubernetes/core.ts';
-import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
-import { getApiPath, getCollectionPath } from './api-paths.ts';
+import { getKindGroup, isKnownKind, nameKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import { formatObjectRef, KubeObject, type ObjectRef, rbacGroup } from '../../contracts/kubernetes/core.ts';
+import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
+import { getApiPath, getCollectionPath, getObjectPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
-import { findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
+import { createTypeFinder, findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
 import { listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
+import type { HttpResponse } from './request.ts';
 import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus, parseWarnings } from './response.ts';
 import { createTransport } from './transport.ts';
 
@@ -35,20 +29,31 @@ export function createKubernetesCluster(
   const { description, unauthorizedHint } = connection;
   const caller: CallerInfo = { description, ...(unauthorizedHint !== undefined && { unauthorizedHint }) };
 
-  /** Reads one object of a kind that the reader may list but not get. */
-  const listByName = async ({ kind, namespace, name }: ObjectRef): Promise<KubeObject | undefined> => {
-    const collection = { apiVersion: getApiVersion(kind), kind, namespace, name, path: getApiPath(kind, namespace) };
-    const objects = await listCollection(transport, caller, limits, collection, {});
-    return objects.find(({ metadata }) => metadata.name === name);
-  };
+  const findType = createTypeFinder(transport, caller);
+  const findPath = async (ref: ObjectRef) => getObjectPath(await findType(ref.kind), ref);
+
+  /** Lists the objects of a type, or the one with `name`. */
+  function listType(
+    type: ResourceType,
+    query: { namespace?: string | undefined; name?: string },
+    options: ListOptions,
+  ) {
+    const collection = { apiVersion: formatApiVersion(type), kind: nameKind(type), namespace: undefined, ...query };
+    const path = getCollectionPath(type, query.namespace);
+    return listCollection(transport, caller, limits, { ...collection, path }, options);
+  }
 
   const get = async (ref: ObjectRef): Promise<KubeObject | undefined> => {
-    if (kinds[ref.kind].group === rbacGroup) return listByName(ref);
-    const path = getApiPath(ref.kind, ref.namespace, ref.name);
-    const response = await transport.read({ method: 'GET', path, maxBytes: maxObjectBytes });
+    const { kind, namespace, name } = ref;
+    // The reader may list roles and their bindings, but not get them.
+    if (getKindGroup(kind) === rbacGroup)
+      return (await listType(await findType(kind), { namespace, name }, {})).find(
+        (item) => item.metadata.name === name,
+      );
+    const response = await transport.read({ method: 'GET', path: await findPath(ref), maxBytes: maxObjectBytes });
     if (isObjectNotFound(response)) return undefined;
     if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: formatObjectRef(ref), caller });
-    return parseResponse(KubeObject, response, formatObjectRef(ref));
+    return parseObject(response, ref);
   };
 
   const sendJson = (method: 'POST' | 'DELETE', path: string, value: object, { dryRun }: WriteOptions) =>
@@ -65,11 +70,14 @@ export function createKubernetesCluster(
       const skewSeconds = transport.getClockSkewMs() / 1000;
       return Math.abs(skewSeconds) < clockSkewToleranceSeconds ? at : addSeconds(at, Math.round(skewSeconds));
     },
-    list: (kind, namespace, options) => listAll(transport, caller, limits, kind, namespace, options),
+    list: async (kind, namespace, options = {}) =>
+      isKnownKind(kind)
+        ? listAll(transport, caller, limits, kind, namespace, options)
+        : listType(await findType(kind), { namespace }, options),
     listCustomResources: (...args) => listCustomResources(transport, caller, limits, ...args),
     listObjects(type, { namespace, ...query }) {
-      const { kind, group, version } = type;
-      const apiVersion = group === '' ? version : `${group}/${version}`;
+      const { kind } = type;
+      const apiVersion = formatApiVersion(type);
       const path = getCollectionPath(type, namespace);
       const options = { omitManagedFields: query.metadataOnly === true };
       return listCollection(transport, caller, limits, { apiVersion, kind, namespace, path, ...query }, options);
@@ -101,7 +109,7 @@ export function createKubernetesCluster(
 
     async patch(ref, ops, options) {
       const resource = formatObjectRef(ref);
-      const path = `${getApiPath(ref.kind, ref.namespace, ref.name)}?${buildWriteQuery(options)}`;
+      const path = `${await findPath(ref)}?${buildWriteQuery(options)}`;
       const send = (operations: readonly PatchOp[]) => {
         const body = { type: 'application/json-patch+json', text: encodePatch(operations) };
         return transport.write({ method: 'PATCH', path, body, maxBytes: maxObjectBytes, isRepeatable: options.dryRun });
@@ -111,7 +119,7 @@ export function createKubernetesCluster(
       if (isPatchFailure(response)) response = await send(pinToVersion(ops, await getIfPatchApplies(ref, ops)));
       if (response.status === 200)
         return {
-          object: parseResponse(KubeObject, response, resource),
+          object: parseObject(response, ref),
           warnings: parseWarnings(response.headers.warning),
         };
       if (isPatchFailure(response)) throw createConflictError(resource, 'the object was modified concurrently');
@@ -119,28 +127,27 @@ export function createKubernetesCluster(
     },
 
     async create(object, options) {
-      const kind = Kind.safeParse(object.kind);
-      if (!kind.success || getApiVersion(kind.data) !== object.apiVersion)
+      const { namespace, name } = object.metadata;
+      const ref = { kind: nameKindOf(object), name, ...(namespace !== undefined && { namespace }) };
+      // A manifest of one kind must not be sent under the name of another.
+      if (ref.kind !== object.kind)
         throw new MendgateError(
           'Unprocessable',
-          `create ${object.apiVersion} ${object.kind}: unsupported kind or API version`,
-          `Supported kinds: ${Kind.options.join(', ')}.`,
+          `create ${object.apiVersion} ${object.kind}: the kind is not in that API group`,
+          `Write the kind as ${ref.kind}, or correct the API version.`,
         );
-      const { namespace, name } = object.metadata;
-      const path = `${getApiPath(kind.data, namespace)}?${buildWriteQuery(options)}`;
-      const resource = formatObjectRef({ kind: kind.data, name, ...(namespace !== undefined && { namespace }) });
-      const response = await sendJson('POST', path, object, options);
-      if (!isAccepted(response)) throw mapApiError(response, { verb: 'create', resource, caller });
-      return {
-        object: parseResponse(KubeObject, response, resource),
-        warnings: parseWarnings(response.headers.warning),
-      };
+      const type = { ...(await findType(ref.kind)), version: validateSegment(object.apiVersion.replace(/.*\//, '')) };
+      const path = `${getCollectionPath(type, namespace)}?${buildWriteQuery(options)}`;
+      const response = await sendJson('POST', path, toApiObject(object), options);
+      if (!isAccepted(response))
+        throw mapApiError(response, { verb: 'create', resource: formatObjectRef(ref), caller });
+      return { object: parseObject(response, ref), warnings: parseWarnings(response.headers.warning) };
     },
 
     async delete(ref, uid, options) {
       // Without a propagation policy, deleting a Job would orphan its pods.
       const body = { ...buildDeleteOptions(uid, options), propagationPolicy: 'Background' };
-      const response = await sendJson('DELETE', getApiPath(ref.kind, ref.namespace, ref.name), body, options);
+      const response = await sendJson('DELETE', await findPath(ref), body, options);
       if (isAccepted(response)) return 'deleted';
       if (isObjectNotFound(response)) return 'absent';
       if (response.status === 409 && (await get(ref))?.metadata.uid !== uid) return 'absent';
@@ -179,6 +186,13 @@ export function createKubernetesCluster(
     return object;
   }
 }
+
+const formatApiVersion = ({ group, version }: ResourceType): string => (group === '' ? version : `${group}/${version}`);
+
+const parseObject = (response: HttpResponse, ref: ObjectRef): KubeObject => ({
+  ...parseResponse(KubeObject, response, formatObjectRef(ref)),
+  kind: ref.kind,
+});
 
 function buildWriteQuery({ dryRun, manager }: WriteOptions): URLSearchParams {
   // Strict validation rejects unknown and duplicate fields instead of dropping them.

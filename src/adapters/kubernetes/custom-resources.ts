@@ -1,7 +1,9 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { getKindGroup, getShortKind, isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { type AnyKind, kinds, type OtherKind } from '../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
 import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 import { getCollectionPath, validateSegment } from './api-paths.ts';
@@ -17,6 +19,11 @@ const maxGroups = 300;
 const GroupList = z.object({
   groups: z.array(z.object({ name: z.string(), preferredVersion: z.object({ version: z.string() }) })).default([]),
 });
+const Group = z.object({ versions: z.array(z.object({ version: z.string() })) });
+/** Each version of a group costs one request. */
+const maxVersions = 10;
+/** An upgrade of an operator can remove the version in which a kind was found. */
+const typeLifetimeMs = 60_000;
 const ResourceList = z.object({
   resources: z.array(
     z.object({ name: z.string(), kind: z.string(), namespaced: z.boolean(), verbs: z.array(z.string()).nullish() }),
@@ -76,6 +83,51 @@ export async function findResourceTypes(
   );
   const wanted = types.flat().filter(({ group, plural }) => plurals[group]?.includes(plural));
   return [...new Map(wanted.map((type) => [`${type.group}/${type.plural}`, type])).values()];
+}
+
+/**
+ * Returns a function that finds the API path of a kind. It asks the server about any that Mendgate does not know.
+ *
+ * The function throws MendgateError `Forbidden` for Secrets, `Unsupported` for a kind that is not served, and
+ * `Unavailable` if the server of its group does not answer.
+ */
+export function createTypeFinder(transport: Transport, caller: CallerInfo): (kind: AnyKind) => Promise<ResourceType> {
+  const found = new Map<AnyKind, { type: ResourceType; expiresAt: number }>();
+  return async (kind) => {
+    if (isKnownKind(kind)) return { kind, ...kinds[kind] };
+    const cached = found.get(kind);
+    if (cached !== undefined && cached.expiresAt > performance.now()) return cached.type;
+    const type = await discoverType(transport, caller, kind);
+    found.set(kind, { type, expiresAt: performance.now() + typeLifetimeMs });
+    return type;
+  };
+}
+
+async function discoverType(transport: Transport, caller: CallerInfo, kind: OtherKind): Promise<ResourceType> {
+  const group = getKindGroup(kind);
+  if (group === '' && getShortKind(kind) === 'Secret')
+    throw new MendgateError('Forbidden', 'Mendgate never reads or writes Secrets', 'Use kubectl for that.');
+  for (const version of await listVersions(transport, caller, group)) {
+    const type = (await listGroupTypes(transport, caller, group, version)).find((item) => nameKind(item) === kind);
+    if (type !== undefined) return type;
+  }
+  throw new MendgateError(
+    'Unsupported',
+    `the cluster has no kind ${kind}`,
+    'Check its name with kubectl api-resources.',
+  );
+}
+
+/** The preferred version comes first, but need not have every kind of its group. */
+async function listVersions(transport: Transport, caller: CallerInfo, group: string): Promise<string[]> {
+  if (group === '') return ['v1'];
+  try {
+    const { versions } = await discover(transport, caller, `/apis/${validateSegment(group)}`, Group);
+    return versions.slice(0, maxVersions).map(({ version }) => version);
+  } catch (error) {
+    if (error instanceof MendgateError && error.extra.status === 404) return [];
+    throw error;
+  }
 }
 
 /** Lists all types that can be listed, built-in groups first. A group whose server does not answer is left out. */

@@ -5,7 +5,16 @@ import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { citeFile, citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
-import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import { fromApiObject, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import {
+  formatObjectRef,
+  Kind,
+  type KubeObject,
+  kinds,
+  type ObjectRef,
+  type OtherKind,
+  Pod,
+} from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
@@ -193,6 +202,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       ...(signals.hasSignals() && { signals }),
       ...(evidenceSources && { evidenceSources }),
       async list(kind, namespace) {
+        if (!isKnownKind(kind)) return listOtherKind(kind, { namespace });
         const scope = kinds[kind].namespaced ? namespace : undefined;
         if (!coverage.has(kind, scope))
           throw notCollectedError(
@@ -225,6 +235,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
         return found;
       },
       async get(ref) {
+        if (!isKnownKind(ref.kind)) return listOtherKind(ref.kind, ref)[0];
         const scope = kinds[ref.kind].namespaced ? ref.namespace : undefined;
         const found = objects.get(toObjectKey(ref.kind, scope, ref.name));
         if (found === undefined && !coverage.has(ref.kind, scope)) throw notCollectedError(formatObjectRef(ref));
@@ -236,6 +247,16 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       delete: reject,
       evict: reject,
     };
+  }
+
+  /** Nothing says whether a snapshot has all objects of such a kind, so one that it lacks is unknown and not absent. */
+  function listOtherKind(kind: OtherKind, { namespace, name }: Partial<ObjectRef>): KubeObject[] {
+    const found = otherObjects
+      .map(fromApiObject)
+      .filter((object) => object.kind === kind && object.metadata.name === (name ?? object.metadata.name))
+      .filter(({ metadata }) => namespace === undefined || (metadata.namespace ?? namespace) === namespace);
+    if (found.length === 0) throw notCollectedError(`${kind} ${name ?? 'objects'}`);
+    return found;
   }
 
   async function readLogs(request: LogRequest): Promise<string | undefined> {

@@ -1,7 +1,8 @@
 import { formatOwnManager, proposalAnnotation } from '../changes/change.ts';
 import { isRecord, type PatchOp } from '../common/json.ts';
 import { hasPlaceholder } from '../common/placeholders.ts';
-import { kinds, type ObjectRef } from '../kubernetes/core.ts';
+import { getKindGroup, getShortKind, toApiObject } from '../kubernetes/any-kind.ts';
+import { Kind, kinds, type ObjectRef } from '../kubernetes/core.ts';
 import type { CreateStep, DeleteStep, EvictStep, KubernetesStep, PatchStep } from '../remediation/step.ts';
 import type { CommandLocation } from './location.ts';
 import { formatList, formatManifestFiller, formatPatchFiller } from './masked-values.ts';
@@ -30,8 +31,8 @@ const formatKubectl = ({ context }: CommandLocation, namespace: string | undefin
 
 /** Formats a verb on an object. The group is named if a custom resource of another one could have the same kind. */
 function formatVerb(verb: string, { kind, namespace, name }: ObjectRef, location: CommandLocation, ...args: string[]) {
-  const { group } = kinds[kind];
-  const type = kind.toLowerCase() + (group.includes('.') ? `.${group}` : '');
+  const group = getKindGroup(kind);
+  const type = getShortKind(kind).toLowerCase() + (group.includes('.') ? `.${group}` : '');
   return formatKubectl(location, namespace, verb, `${type}/${name}`, ...args);
 }
 
@@ -80,7 +81,7 @@ function narrowTests(ops: readonly PatchOp[]): PatchOp[] {
 }
 
 function renderCreation({ ref, manifest }: CreateStep, location: CommandLocation): string {
-  const marked = location.proposal === undefined ? manifest : addAnnotation(manifest, location.proposal);
+  const marked = toApiObject(location.proposal === undefined ? manifest : addAnnotation(manifest, location.proposal));
   const create = formatKubectl(location, ref.namespace, 'create', ...nameManager(location), '-f', '-');
   if (hasPlaceholder(marked)) return `${formatManifestFiller(marked)} |\n${create}`;
   const fields = Object.entries(marked).map(([key, value]) => `${formatJson(key)}: ${formatJson(value)}`);
@@ -137,7 +138,7 @@ function renderEvictions({ pods }: EvictStep, location: CommandLocation): string
 }
 
 function formatPath({ kind, namespace, name }: ObjectRef): string {
-  const { group, version, plural } = kinds[kind];
+  const { group, version, plural } = kinds[Kind.parse(kind)];
   const scope = namespace === undefined ? [] : ['namespaces', namespace];
   const segments = [...(group ? ['apis', group] : ['api']), version, ...scope, plural, name];
   return `/${segments.map(encodeURIComponent).join('/')}`;

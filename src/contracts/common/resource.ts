@@ -4,6 +4,7 @@ import * as z from 'zod';
  * What an alert, incident, finding or plan is about.
  *
  * `kind` is a Kubernetes kind (`Deployment`, `Node`), a CloudFormation resource type (`AWS::RDS::DBInstance`), or one of:
+ * - A Kubernetes kind with its API group, such as `Certificate.cert-manager.io`.
  * - `Workload`: a Kubernetes workload whose kind the alert does not state.
  * - An Azure or Google Cloud resource type, such as `microsoft.sql/servers` or `gcp/cloudsql_database`.
  * - `TargetGroup`, `ApplicationLoadBalancer` or `NetworkLoadBalancer`: a Service or Ingress, known by the name of what
@@ -31,7 +32,7 @@ export const isAwsResource = ({ kind }: Pick<Resource, 'kind'>): boolean => kind
 
 /** Whether the resource can only be in a Kubernetes cluster. */
 export const isKubernetesResource = ({ kind }: Pick<Resource, 'kind'>): boolean =>
-  /^\w+$/.test(kind) && kind !== 'Host' && kind !== 'Application';
+  /^\w[\w.-]*$/.test(kind) && kind !== 'Host' && kind !== 'Application';
 
 const workloadKinds = new Set([
   'Workload',

@@ -3,7 +3,7 @@ import { AwsEvidence } from '../aws/evidence.ts';
 import { Change } from '../changes/change.ts';
 import { CommitRange } from '../changes/commits.ts';
 import { Instant } from '../common/time.ts';
-import { Kind, KubeObject } from '../kubernetes/core.ts';
+import { AnyKind, KubeObject } from '../kubernetes/core.ts';
 import { ProbeEvidence } from '../probes/evidence.ts';
 import { Target } from '../remediation/plan.ts';
 import { AddressCheck } from './address-check.ts';
@@ -13,8 +13,8 @@ import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts
 
 /** A read request against a cluster: a list, a single object, container logs, custom resources or signals. */
 export const EvidenceQuery = z.discriminatedUnion('verb', [
-  z.strictObject({ verb: z.literal('list'), kind: Kind, namespace: z.string().optional() }),
-  z.strictObject({ verb: z.literal('get'), kind: Kind, namespace: z.string().optional(), name: z.string() }),
+  z.strictObject({ verb: z.literal('list'), kind: AnyKind, namespace: z.string().optional() }),
+  z.strictObject({ verb: z.literal('get'), kind: AnyKind, namespace: z.string().optional(), name: z.string() }),
   z.strictObject({
     verb: z.literal('logs'),
     namespace: z.string(),

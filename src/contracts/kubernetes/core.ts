@@ -44,7 +44,7 @@ export type KubeObject = z.infer<typeof KubeObject>;
 /** The API group of roles and their bindings. Mendgate may only list them. */
 export const rbacGroup = 'rbac.authorization.k8s.io';
 
-/** The supported kinds and their API paths. */
+/** The kinds whose schema Mendgate knows, and their API paths. */
 export const kinds = {
   Pod: { group: '', version: 'v1', plural: 'pods', namespaced: true },
   Service: { group: '', version: 'v1', plural: 'services', namespaced: true },
@@ -101,17 +101,33 @@ export const kinds = {
   ClusterRole: { group: rbacGroup, version: 'v1', plural: 'clusterroles', namespaced: false },
   ClusterRoleBinding: { group: rbacGroup, version: 'v1', plural: 'clusterrolebindings', namespaced: false },
 } as const;
-/** The name of a supported kind. */
+/** The name of a kind whose schema Mendgate knows. */
 export const Kind = z.enum(Object.keys(kinds) as [keyof typeof kinds, ...(keyof typeof kinds)[]]);
 export type Kind = z.infer<typeof Kind>;
+
+/** A second name for a known kind would get past the checks for that kind. */
+const qualifiedKinds = new Set(Object.entries(kinds).map(([kind, { group }]) => `${kind}.${group || 'core'}`));
+/** The name of any other kind. It includes the API group, as in `Certificate.cert-manager.io` or `Endpoints.core`. */
+export const OtherKind = z
+  .templateLiteral([
+    z.string().regex(/^[a-zA-Z][a-zA-Z\d-]{0,62}$/),
+    '.',
+    z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/),
+  ])
+  .refine((name) => !qualifiedKinds.has(name), 'must be written without its API group');
+export type OtherKind = z.infer<typeof OtherKind>;
+
+/** The name of a kind. An object that a cluster returns has this name as its `kind`. */
+export const AnyKind = z.union([Kind, OtherKind]);
+export type AnyKind = z.infer<typeof AnyKind>;
 
 /**
  * Kinds that controllers create in bulk. Their `managedFields` are not useful and make up a third of a list response.
  */
-export const highVolumeKinds: ReadonlySet<Kind> = new Set(['Pod', 'ReplicaSet', 'Event', 'EndpointSlice', 'Lease']);
+export const highVolumeKinds: ReadonlySet<AnyKind> = new Set(['Pod', 'ReplicaSet', 'Event', 'EndpointSlice', 'Lease']);
 
 /** Identifies an object. `namespace` is omitted for cluster-scoped kinds. */
-export const ObjectRef = z.strictObject({ kind: Kind, namespace: optionalString, name: text });
+export const ObjectRef = z.strictObject({ kind: AnyKind, namespace: optionalString, name: text });
 export type ObjectRef = z.infer<typeof ObjectRef>;
 nameSchema({ ObjectRef }, 'A reference to a Kubernetes object.');
 /** Formats a reference as `kind/namespace/name`, or `kind/name` for a cluster-scoped object. */

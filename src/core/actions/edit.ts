@@ -1,6 +1,6 @@
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
-import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
+import { AnyKind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -9,7 +9,7 @@ import { formatPointer } from '../platform/common/json.ts';
 import type { ActionContext, ActionRefusal, Write } from './action.ts';
 
 /** Lists the objects of a kind, or none if they could not be read. Do not use it to prove that an object is absent. */
-export function listKnown(cluster: ClusterState, kind: Kind, namespace: string | undefined): readonly KubeObject[] {
+export function listKnown(cluster: ClusterState, kind: AnyKind, namespace: string | undefined): readonly KubeObject[] {
   const listed = cluster.list(kind, namespace);
   return listed.is === 'found' ? listed.objects : [];
 }
@@ -20,8 +20,11 @@ export function findTarget({
   cluster,
 }: Pick<ActionContext, 'target' | 'cluster'>): { object: KubeObject } | ActionRefusal {
   const label = formatResource(target);
-  const kind = Kind.safeParse(target.kind).data;
-  if (kind === undefined) return { refused: `Mendgate has no action for objects of the kind ${target.kind}` };
+  const kind = AnyKind.safeParse(target.kind).data;
+  if (kind === undefined)
+    return {
+      refused: `${target.kind} is not a built-in kind: write it with its API group, as in Certificate.cert-manager.io`,
+    };
   const found = cluster.get({ kind, namespace: target.namespace, name: target.name });
   if (found.is === 'unknown') return { refused: `${label} could not be read: ${found.reason}` };
   if (found.is === 'absent') return { refused: `${label} no longer exists: diagnose again` };

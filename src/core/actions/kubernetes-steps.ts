@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
-import { Kind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type {
   CreateStep,
   DeleteStep,
@@ -91,7 +91,7 @@ export function buildEvictStep(
 }
 
 function buildBase(verb: string, { kind, metadata: { namespace, name } }: KubeObject, options: StepOptions) {
-  const ref: ObjectRef = { kind: Kind.parse(kind), ...(namespace !== undefined && { namespace }), name };
+  const ref: ObjectRef = { kind: AnyKind.parse(kind), ...(namespace !== undefined && { namespace }), name };
   return {
     title: options.title ?? `${verb} ${kind} ${name}`,
     ...(options.byUser && { byUser: options.byUser }),

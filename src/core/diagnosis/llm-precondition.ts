@@ -2,7 +2,7 @@
 
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import { Kind } from '../../contracts/kubernetes/core.ts';
+import { AnyKind } from '../../contracts/kubernetes/core.ts';
 import { LlmFacts } from '../../contracts/llm/facts.ts';
 import {
   type ActionCall,
@@ -100,6 +100,6 @@ export function revalidateLlmFix(precondition: Precondition, cluster: ClusterSta
 }
 
 function lookUp(cluster: ClusterState, { kind, namespace, name }: Target) {
-  const known = Kind.safeParse(kind).data;
+  const known = AnyKind.safeParse(kind).data;
   return known && cluster.get({ kind: known, namespace, name });
 }

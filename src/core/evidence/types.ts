@@ -7,7 +7,8 @@ import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
-import type { Kind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
+import type { KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
+import { type AnyKind } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 
 /**
@@ -41,7 +42,7 @@ export interface ClusterState {
   /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */
   readonly listCacheKey: object;
   /** Lists objects sorted by namespace and name. An optional API that is not installed yields an empty list. */
-  list(kind: Kind, namespace: string | undefined): { is: 'found'; objects: KubeObject[] } | UnknownResult;
+  list(kind: AnyKind, namespace: string | undefined): { is: 'found'; objects: KubeObject[] } | UnknownResult;
   /** Gets one object. `fetchedDirectly` is set if it came from a separate request made after the lists. */
   get(ref: ObjectRef): { is: 'found'; object: KubeObject; fetchedDirectly?: true } | { is: 'absent' } | UnknownResult;
   logs(query: LogQuery): ({ is: 'found' } & CollectedLog) | { is: 'absent' } | UnknownResult;

@@ -9,7 +9,8 @@ import {
 } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import { selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
+import { AnyKind, Kind } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
@@ -140,12 +141,12 @@ async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> 
 }
 
 function listQueries({ target: { kind: targetKind, namespace }, reads, mayScale }: Subject): ListQuery[] {
-  const own = Kind.safeParse(targetKind).data;
+  const own = AnyKind.safeParse(targetKind).data;
   if (own === undefined) return [];
   return [own, ...listRelatedKinds(own), ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
     verb: 'list',
     kind,
-    namespace: kinds[kind].namespaced ? namespace : undefined,
+    namespace: selectNamespace(kind, namespace),
   }));
 }
 

@@ -170,7 +170,7 @@ function getChangeQueries(cluster: ClusterState, namespace: string | undefined, 
   const refs = (changes.is === 'found' ? changes.items : []).flatMap(({ type, object }) =>
     type ? (ObjectRef.safeParse(object).data ?? []) : [],
   );
-  const changed = refs.filter((ref) => ref.namespace).map(({ kind }) => kind);
+  const changed = refs.flatMap(({ kind, namespace }) => (namespace ? kind : []));
   // Every diagnosis lists the other cluster-scoped kinds. A cluster has too many roles for that.
   const clusterRoles = refs.filter(({ kind }) => kind === 'ClusterRole' || kind === 'ClusterRoleBinding');
   const isRevised = (object: KubeObject) =>

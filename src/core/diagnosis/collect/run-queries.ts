@@ -11,6 +11,7 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatSourceFailure } from '../../../contracts/diagnosis/gaps.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { asRecord, parsePods } from '../../evidence/state/parse.ts';
@@ -167,17 +168,19 @@ export function openQuerySession(options: Omit<QueryContext, 'redactor'>): Query
     },
     async sanitize({ namespace }, objects) {
       const { redactor, settings } = await prepare(namespace);
-      return objects.map(({ apiVersion, kind, metadata, status, ...data }) => {
-        const wrapped = sanitizeObject(
-          { apiVersion, kind, metadata, status, data },
-          settings.ignoredAnnotations,
-          redactor,
-        );
-        const { data: content, ...rest } = redactor.repeats(wrapped);
-        return { ...rest, ...asRecord(content) };
-      });
+      return objects.map((object) => sanitizeOtherKind(object, { redactor, settings }));
     },
   };
+}
+
+/** Redacts an object whose schema is unknown. Any field besides `metadata` and `status` may be configuration. */
+function sanitizeOtherKind(
+  { apiVersion, kind, metadata, status, ...data }: KubeObject,
+  { redactor, settings }: Pick<QueryContext, 'redactor' | 'settings'>,
+): KubeObject {
+  const wrapped = sanitizeObject({ apiVersion, kind, metadata, status, data }, settings.ignoredAnnotations, redactor);
+  const { data: content, ...rest } = redactor.repeats(wrapped);
+  return { ...rest, ...asRecord(content) };
 }
 
 /** Runs one query in its own {@link QuerySession}. */
@@ -187,7 +190,9 @@ export const runSingleQuery = (options: Omit<QueryContext, 'redactor'>, query: E
 async function runQuery(context: QueryContext, query: EvidenceQuery): Promise<QueryResult> {
   const { cluster, settings, at, onChange, redactor, logPeriod, signalOptions } = context;
   const sanitize = (object: KubeObject) =>
-    sanitizeObject(correctPodTimes(object, at), settings.ignoredAnnotations, redactor);
+    'kind' in query && !isKnownKind(query.kind)
+      ? sanitizeOtherKind(object, context)
+      : sanitizeObject(correctPodTimes(object, at), settings.ignoredAnnotations, redactor);
   try {
     switch (query.verb) {
       case 'list': {

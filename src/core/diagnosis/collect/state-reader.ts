@@ -8,6 +8,7 @@ import {
   formatQuery,
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { kinds } from '../../../contracts/kubernetes/core.ts';
 import { workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { createClusterState, listCollectedNamespaces } from '../../evidence/state/cluster-state.ts';
@@ -233,7 +234,10 @@ async function limitToScope(
   // A source's changes are slow to read, and rate-limited on AWS.
   if (query.verb === 'signals' && query.of === 'changes') return undefined;
   if (query.verb === 'logs') return query;
-  if (scope.namespace === undefined || (query.verb === 'list' && !kinds[query.kind].namespaced))
+  if (
+    scope.namespace === undefined ||
+    (query.verb === 'list' && isKnownKind(query.kind) && !kinds[query.kind].namespaced)
+  )
     return { ...query, namespace: undefined };
   const { namespace } = query;
   if (namespace === scope.namespace) return query;

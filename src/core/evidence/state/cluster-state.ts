@@ -9,7 +9,8 @@ import type { FailedRead } from '../../../contracts/diagnosis/evidence.ts';
 import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
-import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import { getKindGroup, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
+import { type AnyKind, type KubeObject, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
 import { collectedNamespaces } from '../types.ts';
 import { getListCacheKey, memoizeByObject } from './list-cache.ts';
@@ -18,12 +19,12 @@ import { optionalApiGroups } from './uncollected.ts';
 type ListResult = ReturnType<ClusterState['list']>;
 
 /** Supplementary kinds whose absence is not an evidence gap. */
-const optionalKinds: ReadonlySet<Kind> = new Set(['PodMetrics', 'NodeMetrics']);
+const optionalKinds: ReadonlySet<AnyKind> = new Set(['PodMetrics', 'NodeMetrics']);
 /** For a group that every cluster has, "not served" means that the endpoint is not a Kubernetes API server. */
-const isAbsentKind = (kind: Kind, reason: string): boolean =>
-  optionalApiGroups.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
+const isAbsentKind = (kind: AnyKind, reason: string): boolean =>
+  optionalApiGroups.has(getKindGroup(kind)) && parseGapReason(reason).is === 'not_served';
 
-const graphKinds: ReadonlySet<Kind> = new Set([
+const graphKinds: ReadonlySet<AnyKind> = new Set([
   'Pod',
   'Service',
   'Deployment',
@@ -57,19 +58,19 @@ export function createClusterState(
     const pods = podsWithLogQueries.get(query.namespace) ?? new Set<string>();
     podsWithLogQueries.set(query.namespace, pods.add(query.pod));
   }
-  const lists = new Map<Kind, Map<string | undefined, ListResult>>();
+  const lists = new Map<AnyKind, Map<string | undefined, ListResult>>();
   const gaps = new Map<string, string>();
 
   const unknownResult = (query: EvidenceQuery, reason: string): UnknownResult => ({
     is: 'unknown',
     ...toEvidenceGap(citeQuery(query), reason),
   });
-  const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: Kind): A | UnknownResult => {
+  const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: AnyKind): A | UnknownResult => {
     if (isUnknown(result) && !(kind && optionalKinds.has(kind))) gaps.set(result.source, result.reason);
     return result;
   };
 
-  function readList(kind: Kind, namespace: string | undefined): ListResult {
+  function readList(kind: AnyKind, namespace: string | undefined): ListResult {
     if (namespace === collectedNamespaces) return joinLists(kind);
     const query = { verb: 'list', kind, namespace } as const;
     const exact = results.get(formatQuery(query));
@@ -85,7 +86,7 @@ export function createClusterState(
     return { is: 'found', objects: filterByNamespace(clusterWide.objects, namespace) };
   }
 
-  function joinLists(kind: Kind): ListResult {
+  function joinLists(kind: AnyKind): ListResult {
     const clusterWide = list(kind, undefined);
     if (clusterWide.is === 'found') return clusterWide;
     const parts = listCollectedNamespaces(record).map((namespace) => list(kind, namespace));
@@ -94,8 +95,8 @@ export function createClusterState(
     return found[0] ?? parts[0] ?? clusterWide;
   }
 
-  function list(kind: Kind, requestedNamespace: string | undefined): ListResult {
-    const namespace = kinds[kind].namespaced ? requestedNamespace : undefined;
+  function list(kind: AnyKind, requestedNamespace: string | undefined): ListResult {
+    const namespace = selectNamespace(kind, requestedNamespace);
     const namespaceLists = lists.get(kind) ?? new Map<string | undefined, ListResult>();
     lists.set(kind, namespaceLists);
     let found = namespaceLists.get(namespace);

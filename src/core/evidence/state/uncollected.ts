@@ -1,5 +1,6 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
 
 /**
@@ -22,7 +23,8 @@ export function listUncollectedKinds({ reads }: ClusterStateRecord): Kind[] {
   const uncollected = new Set<Kind>();
   const collected = new Set<Kind>();
   for (const { query, result } of reads) {
-    if (query.verb !== 'list' || optionalApiGroups.has(kinds[query.kind].group)) continue;
+    if (query.verb !== 'list' || !isKnownKind(query.kind)) continue;
+    if (optionalApiGroups.has(kinds[query.kind].group)) continue;
     (result.is === 'unknown' && isUncollected(result.reason) ? uncollected : collected).add(query.kind);
   }
   return [...uncollected].filter((kind) => !collected.has(kind)).sort();

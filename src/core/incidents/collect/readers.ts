@@ -4,7 +4,7 @@ import { isAwsResource, type Resource } from '../../../contracts/common/resource
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
-import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
 import { followToAws } from '../../diagnosis/aws/to-aws.ts';
 import { collectClusterState, collectedKinds } from '../../diagnosis/collect/collect.ts';
@@ -150,8 +150,8 @@ async function openCluster(
 function shareLists(client: Cluster, scope: string | undefined): Cluster {
   const { listObjects } = client;
   const lists = new Map<string, Promise<KubeObject[]>>();
-  const toKey = (kind: Kind, namespace: string | undefined) => `${kind}/${namespace ?? ''}`;
-  function remember(kind: Kind, namespace: string | undefined, options?: ListOptions) {
+  const toKey = (kind: AnyKind, namespace: string | undefined) => `${kind}/${namespace ?? ''}`;
+  function remember(kind: AnyKind, namespace: string | undefined, options?: ListOptions) {
     const objects = client.list(kind, namespace, options);
     lists.set(toKey(kind, namespace), objects);
     return objects;

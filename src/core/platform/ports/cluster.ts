@@ -4,6 +4,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
 import type { AddressProber } from './probes.ts';
 
@@ -97,7 +98,8 @@ export interface Cluster {
   toClusterTime?(at: Instant): Instant;
   /** Returns the key for pseudonyms. Without one, they are comparable only within one collection. */
   getRedactionKey?(): Promise<string>;
-  list(kind: Kind, namespace?: string, options?: ListOptions): Promise<KubeObject[]>;
+  /** Lists the objects of any kind but Secret, which every method refuses. A cluster-scoped kind ignores `namespace`. */
+  list(kind: AnyKind, namespace?: string, options?: ListOptions): Promise<KubeObject[]>;
   get(ref: ObjectRef): Promise<KubeObject | undefined>;
   /** Lists summaries of the readable custom resources in a namespace, or in all, and of cluster-scoped ones. */
   listCustomResources?(
