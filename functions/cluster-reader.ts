@@ -1,3 +1,5 @@
+import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
+import { applyReview } from '../src/core/steps/apply-review.ts';
 import { checkDiagnosis } from '../src/core/steps/check-diagnosis.ts';
 import { collectEvidence } from '../src/core/steps/collect-evidence.ts';
 import { planAnswer } from '../src/core/steps/plan-answer.ts';
@@ -29,6 +31,8 @@ const handleEvent = createStepHandler(
   [
     collectEvidence,
     checkDiagnosis,
+    applyReasoning,
+    applyReview,
     planRunbook,
     planRemediation,
     planAnswer,

@@ -1,6 +1,4 @@
 import { applyAdvice } from '../src/core/steps/apply-advice.ts';
-import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
-import { applyReview } from '../src/core/steps/apply-review.ts';
 import { closeIncident } from '../src/core/steps/close-incident.ts';
 import { closeRemediation } from '../src/core/steps/close-remediation.ts';
 import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
@@ -25,9 +23,7 @@ export const handler = createStepHandler(
   [
     triageIncident,
     diagnoseIncident,
-    applyReasoning,
     applyAdvice,
-    applyReview,
     startRemediations,
     closeIncident,
     escalateIncident,

@@ -153,9 +153,7 @@ const specs = {
     steps: [
       'triage-incident',
       'diagnose-incident',
-      'apply-reasoning',
       'apply-advice',
-      'apply-review',
       'start-remediations',
       'close-incident',
       'escalate-incident',
@@ -176,6 +174,8 @@ const specs = {
     steps: [
       'collect-evidence',
       'check-diagnosis',
+      'apply-reasoning',
+      'apply-review',
       'plan-runbook',
       'plan-remediation',
       'plan-answer',
@@ -187,7 +187,7 @@ const specs = {
       'watch-user-steps',
     ],
     timeoutSeconds: 290,
-    writes: ['incidents', 'locks', 'sharedReads', 'learning', 'history', 'scanUsage'],
+    writes: ['incidents', 'locks', 'sharedReads', 'learning', 'history', 'scanUsage', 'llmTurns'],
     clusterIdentity: 'reader',
     secrets: 'repositories',
     connections: 'forwarded',

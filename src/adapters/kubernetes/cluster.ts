@@ -6,7 +6,7 @@ import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { getKindGroup, isKnownKind, nameKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import { formatObjectRef, KubeObject, type ObjectRef, rbacGroup } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
-import { getApiPath, getCollectionPath, getObjectPath } from './api-paths.ts';
+import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
 import { createTypeFinder, findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';

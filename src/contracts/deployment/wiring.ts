@@ -118,6 +118,8 @@ const collectionPorts = [
   'git',
 ] as const;
 
+const reasoningPorts = ['clock', 'store', 'objects', 'settings', 'clusters', 'aws', 'inventory', 'evidence'] as const;
+
 /** The ports that each step uses. */
 export const stepWiring = {
   'open-incident': ['parser', 'inventory', 'store', 'objects', 'settings'],
@@ -127,10 +129,10 @@ export const stepWiring = {
   'diagnose-incident': ['store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'triage-with-llm': ['clock', 'store', 'objects', 'settings', 'llm'],
-  'apply-reasoning': ['store', 'objects', 'settings'],
+  'apply-reasoning': reasoningPorts,
   'advise-with-llm': ['clock', 'store', 'objects', 'settings', 'llm'],
   'apply-advice': ['store', 'settings'],
-  'apply-review': ['clock', 'store', 'objects', 'settings'],
+  'apply-review': reasoningPorts,
   'process-llm-job': [
     'reportReader',
     'clock',
@@ -176,6 +178,7 @@ export const stepWiring = {
     'parser',
   ],
   'plan-answer': [
+    'inventory',
     'connectors',
     'docker',
     'prober',

@@ -15,7 +15,7 @@ const awsName = z
   .regex(/^[a-zA-Z0-9_][a-zA-Z0-9.:/_-]*$/);
 
 /** An object as a model names it. The account and Region of an AWS resource come from the evidence. */
-const NamedObject = z.strictObject({ kind: z.string().regex(/^[A-Z][\w:]{0,99}$/), namespace, name: awsName });
+const NamedObject = z.strictObject({ kind: z.string().regex(/^[A-Z][\w:.-]{0,199}$/), namespace, name: awsName });
 
 /** One step of a plan as a model proposes it. Nothing in it is trusted. */
 export const ProposedStep = z.strictObject({

@@ -235,6 +235,8 @@ export const Plan = z.strictObject({
    * (`infrastructure`), when it changed (`time`), or that its change could have this `symptom`.
    */
   weakLink: z.enum(['infrastructure', 'time', 'symptom']).optional(),
+  /** The objects that the plan changes, and that only an LLM links to the incident. */
+  unlinked: z.array(Target).optional(),
   /** Set if the plan is a mitigation: a clause that says what stays wrong. */
   remainingCause: z.string().optional(),
   /** What removes that cause, according to an LLM. */

@@ -43,6 +43,7 @@ export const SafetyRuleId = z.enum([
   'command',
   'unread-objects',
   'weak-link',
+  'unlinked',
   'setting',
   'partial-revert',
   'replicas',

@@ -11,7 +11,6 @@ import {
   type Precondition,
   type Target,
 } from '../../contracts/remediation/plan.ts';
-import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
 import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { Write } from '../actions/action.ts';
 import { findTarget } from '../actions/edit.ts';
@@ -66,12 +65,8 @@ export function findUnvalidatedEdit(analysis: AnalysisResult, call: ActionCall, 
   return wider && `${formatResource(wider.object)} has changed since the investigation: investigate again`;
 }
 
-/** Tells the approver of each object that an LLM's plan changes without a known link to the incident. */
-export const warnOfUnlinked = ({ facts }: AnalysisResult): SafetyWarning[] =>
-  LlmFacts.parse(facts).unlinked.map((object) => ({
-    rule: 'unlinked',
-    message: `No selector, reference or call is known to link ${formatResource(object)} to this incident.`,
-  }));
+/** Lists the objects that an LLM's plan changes without a known link to the incident. */
+export const listUnlinked = ({ facts }: AnalysisResult): Target[] => LlmFacts.parse(facts).unlinked;
 
 /** Whether a precondition is that of an LLM's plan for a failure that no pods show. */
 export const isLlmFixOfHealthyPods = (precondition: Precondition): boolean =>

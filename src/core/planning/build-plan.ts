@@ -35,7 +35,7 @@ import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { findSuspect, suspectChange } from '../diagnosis/causes/changes/suspect-change.ts';
 import { listDerivableActions } from '../diagnosis/causes/derive.ts';
 import { replacementActions } from '../diagnosis/causes/fixes/outdated-instance.ts';
-import { buildLlmPrecondition, findUnvalidatedEdit, warnOfUnlinked } from '../diagnosis/llm-precondition.ts';
+import { buildLlmPrecondition, findUnvalidatedEdit, listUnlinked } from '../diagnosis/llm-precondition.ts';
 import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { computeBlastRadius } from './blast-radius.ts';
@@ -136,10 +136,9 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   const stepCheck = checkDraftedSteps(assembled, guardrails);
   if (!stepCheck.ok) return { refused: stepCheck.message };
 
-  const warnings = [...(checked.plan.warnings ?? []), ...(isFromLlm ? warnOfUnlinked(analysis) : [])];
-  const plan = { ...checked.plan, ...(warnings.length > 0 && { warnings }), ...(opinion && { opinion }) };
+  const plan = { ...checked.plan, ...(opinion && { opinion }) };
   const isUncertain = (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden;
-  const widensOnGuess = isUncertain && warnings.some(({ rule }) => rule === 'access');
+  const widensOnGuess = isUncertain && plan.warnings?.some(({ rule }) => rule === 'access');
   return {
     plan: manager === undefined ? plan : adaptToManagers(plan, draft.writes),
     advice:
@@ -215,6 +214,7 @@ function assemblePlan(
   const reverses = describeReversal(analysis, call, draft, release);
   const remainingCause = findRemainingCause(analysis, call, draft);
   const weakLink = findWeakLink(analysis, release ?? suspect);
+  const unlinked = origin === 'llm' ? listUnlinked(analysis) : [];
   const sentences = [
     draft.solution,
     // A command has no diff, and its step says who wrote it.
@@ -239,6 +239,7 @@ function assemblePlan(
     }),
     ...(reverses && { reverses }),
     ...(weakLink && { weakLink }),
+    ...(unlinked.length > 0 && { unlinked }),
     // A model, a runbook or a submitter can name any earlier state.
     ...(origin === 'rules' && !options.chosenBy && restoresHealthyState(analysis, call, draft) && { isRestore: true }),
     ...(remainingCause && { remainingCause }),

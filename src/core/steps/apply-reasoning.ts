@@ -9,8 +9,9 @@ import { emptyReasoning, selectPlanCitations } from '../incidents/proposals/cita
 import { hasExecutableFix } from '../incidents/relevant-findings.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { buildFailureNote, describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
+import { listNamedObjects, openLazily, readTargets } from '../llm/fixes/read-targets.ts';
 import { type AppliedInvestigation, applyInvestigation, keepRuleResult } from '../llm/investigation/findings.ts';
-import { loadSubject } from '../llm/investigation/reads/open.ts';
+import { loadSubject, openClients } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { passTurn, queueReview } from '../llm/investigation/turns.ts';
 import { buildTriageSchema } from '../llm/triage.ts';
@@ -149,7 +150,13 @@ export async function readInvestigation(
   }
   const clusterState = await loadClusterState(ports.objects, input.clusterState);
   const { role } = (await ports.settings.read(incident.tenant, 'llm')).value.agent;
-  const applied = applyInvestigation(result, await loadSubject(ports, incident, clusterState), role);
+  // The targets are read again, because the function that called the model could have made up their history.
+  const subject = await readTargets(
+    await loadSubject(ports, incident, clusterState),
+    listNamedObjects(result.finding),
+    openLazily(() => openClients(ports, incident, clusterState)),
+  );
+  const applied = applyInvestigation(result, subject, role);
   return {
     applied,
     investigation: { status: result.status, steps: result.steps },

@@ -19,7 +19,8 @@ import {
   withChanges,
 } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { loadSubject } from '../llm/investigation/reads/open.ts';
+import { listNamedObjects, openLazily, readTargets } from '../llm/fixes/read-targets.ts';
+import { loadSubject, openClients } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { sanitizeReply, validateFinding } from '../llm/investigation/validate.ts';
 import { filterPlannable } from '../planning/suggestions.ts';
@@ -93,11 +94,11 @@ async function draftPlan(
   const incident = { ...value, askedBy: listQuestionAuthors(await listOrigins(store, input), asked) };
   const reader = await openResource(ports, incident, { session: incident.id, at: now });
   const { namespace } = incident;
-  const subject = await loadSubject(
-    ports,
-    incident,
-    await reader.collect(namespace === undefined ? {} : { namespace }),
-    asker.user,
+  const clusterState = await reader.collect(namespace === undefined ? {} : { namespace });
+  const subject = await readTargets(
+    await loadSubject(ports, incident, clusterState, asker.user),
+    listNamedObjects(result.finding),
+    openLazily(() => openClients(ports, incident, clusterState, asker.user)),
   );
   const { accepted: fix, problems } = validateFinding(result.finding, result.observations, subject);
   const actions = filterPlannable(fix?.action ? [fix.action] : []);

@@ -1,4 +1,5 @@
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import { listNamedObjects, openLazily, readTargets } from '../../core/llm/fixes/read-targets.ts';
 import { type InvestigationRequest, investigate } from '../../core/llm/investigation/agent.ts';
 import { applyInvestigation } from '../../core/llm/investigation/findings.ts';
 import { readIncidentUsage } from '../../core/llm/usage.ts';
@@ -25,7 +26,13 @@ export async function investigateOffline(
       message: 'opening',
     });
     if (result.status === 'paused') throw new Error('an investigation without a pause time or another attempt paused');
-    const { diagnosis, record, notes } = applyInvestigation(result, request.subject, config.llm.agent.role);
+    const open = openLazily(() => ({
+      ...request,
+      settings: config.diagnosis,
+      sendLogs: config.llm.sendLogs !== false,
+    }));
+    const subject = await readTargets(request.subject, listNamedObjects(result.finding), open);
+    const { diagnosis, record, notes } = applyInvestigation(result, subject, config.llm.agent.role);
     const usage = await readIncidentUsage(ports.store, tenant, incident);
     return { diagnosis, record, investigation: { status: result.status, steps: result.steps, notes, usage } };
   } finally {

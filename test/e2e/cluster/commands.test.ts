@@ -5,7 +5,7 @@ import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clust
 import { formatOwnManager } from '../../../src/contracts/changes/change.ts';
 import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
-import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
+import { Kind, type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../src/contracts/remediation/plan.ts';
 import { hasRollback, type KubernetesStep, listRollbackOrder } from '../../../src/contracts/remediation/step.ts';
 import { actions, findAction } from '../../../src/core/actions/registry.ts';
@@ -55,7 +55,7 @@ const poll = <T>(read: () => Promise<T> | T) => expect.poll(read, { timeout: 60_
 const read = async (ref: ObjectRef) => (await clusters.open('real', 'reader')).get(ref);
 
 async function send(method: 'POST' | 'PATCH' | 'DELETE', { kind, namespace, name }: ObjectRef, body?: Fields) {
-  const { group, version, plural } = kinds[kind];
+  const { group, version, plural } = kinds[Kind.parse(kind)];
   const list = `/${group ? `apis/${group}` : 'api'}/${version}${namespace ? `/namespaces/${namespace}` : ''}/${plural}`;
   const options = method === 'PATCH' ? { type: patchTypes.strategic } : {};
   const { code, text } = await admin(method, method === 'POST' ? list : `${list}/${name}`, body, options);

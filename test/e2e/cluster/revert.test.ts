@@ -2,9 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { getApiPath } from '../../../src/adapters/kubernetes/api-paths.ts';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
-import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
+import { Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
 import type { Plan, SourcedCall } from '../../../src/contracts/remediation/plan.ts';
 import { listRollbackOrder, type StepOutput } from '../../../src/contracts/remediation/step.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
@@ -51,8 +52,7 @@ afterAll(() => stopControlPlane(plane));
 const now = () => toInstant(Date.now());
 const wait = (what: string, check: () => Promise<boolean>) => pollUntil(what, check, { timeoutMs: 90_000 });
 const getApiVersion = (kind: Kind) => [kinds[kind].group, kinds[kind].version].filter(Boolean).join('/');
-const toPath = ({ kind, namespace, name }: ObjectRef) =>
-  `/${kinds[kind].group ? 'apis' : 'api'}/${getApiVersion(kind)}${namespace ? `/namespaces/${namespace}` : ''}/${kinds[kind].plural}/${name}`;
+const toPath = ({ kind, namespace, name }: ObjectRef) => getApiPath(Kind.parse(kind), namespace, name);
 
 async function send(method: 'POST' | 'PATCH' | 'DELETE', ref: ObjectRef, body?: Fields): Promise<void> {
   const path = method === 'POST' ? toPath(ref).replace(/\/[^/]*$/, '') : toPath(ref);

@@ -1,8 +1,10 @@
 // @module-tag slow
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
-import { Kind, KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
+import { selectNamespace } from '../../../src/contracts/kubernetes/any-kind.ts';
+import { Kind, KubeObject, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../src/contracts/remediation/plan.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
@@ -96,9 +98,9 @@ async function corruptIncident(
   const cluster: Cluster = {
     ...replay.cluster,
     async list(kind, namespace) {
-      if ((corruption.failingKinds as readonly Kind[]).includes(kind)) throw new Error('socket hang up');
+      if ((corruption.failingKinds as readonly string[]).includes(kind)) throw new Error('socket hang up');
       await replay.cluster.list(kind, namespace);
-      const scope = kinds[kind].namespaced ? namespace : undefined;
+      const scope = selectNamespace(kind, namespace);
       return objects.filter((item) => item.kind === kind && (scope === undefined || item.metadata.namespace === scope));
     },
     async get(ref) {

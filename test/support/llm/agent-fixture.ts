@@ -47,7 +47,7 @@ export function openAgent(env: NodeJS.ProcessEnv, configure?: Parameters<typeof 
         answer: {
           schema: Answer,
           check,
-          score: (answer, seen) => answer.causes.length - (check(answer, seen) as string[]).length,
+          score: async (answer, seen) => answer.causes.length - (check(answer, seen) as string[]).length,
         },
         ...request,
       }),

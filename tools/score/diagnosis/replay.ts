@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { SignalItem, SignalType } from '../../../src/contracts/diagnosis/signals.ts';
-import { type Kind, type KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
+import { selectNamespace } from '../../../src/contracts/kubernetes/any-kind.ts';
+import { type KubeObject, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { SignalSource } from '../../../src/core/platform/ports/evidence-sources.ts';
 import { formatObjectRef } from './object-ref.ts';
@@ -83,7 +84,7 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
   for (const [key, item] of objects)
     if (item.kind === 'EndpointSlice') objects.set(key, alignEndpointNodes(item, objects));
   const all = [...objects.values()];
-  const getReadError = ({ kind }: { kind: Kind }): MendgateError | undefined => {
+  const getReadError = ({ kind }: { kind: string }): MendgateError | undefined => {
     const reason = evidence.refused?.[kind];
     if (reason === 'forbidden')
       return new MendgateError('Forbidden', `Not authorized to list ${kind}`, 'Grant the list permission.');
@@ -100,13 +101,15 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
     async list(kind, namespace) {
       const error = getReadError({ kind });
       if (error) throw error;
-      const scope = kinds[kind].namespaced ? namespace : undefined;
+      const scope = selectNamespace(kind, namespace);
       return all.filter((item) => item.kind === kind && (scope === undefined || item.metadata.namespace === scope));
     },
     async get(ref) {
       const error = getReadError(ref);
       if (error) throw error;
-      return objects.get(`${ref.kind} ${kinds[ref.kind].namespaced ? `${ref.namespace}/` : ''}${ref.name}`);
+      return objects.get(
+        `${ref.kind} ${selectNamespace(ref.kind, ref.namespace) ? `${ref.namespace}/` : ''}${ref.name}`,
+      );
     },
     async logs({ namespace, pod, container, previous, lines }) {
       const key = `${namespace}/${pod}/${container}${previous ? '.previous' : ''}`;

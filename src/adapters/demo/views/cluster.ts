@@ -1,4 +1,5 @@
-import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
 import { throwNotSimulated } from '../admission.ts';
 import type { ControllerContext } from '../controllers/replica-sets.ts';
 import { formatResourceVersion } from '../identifiers.ts';
@@ -44,7 +45,7 @@ export function createClusterView(controller: ControllerContext, now: number): C
 }
 
 /** Lists the objects of a kind, sorted by namespace and name. */
-export function listObjects(view: ClusterView, kind: Kind, namespace?: string): KubeObject[] {
+export function listObjects(view: ClusterView, kind: AnyKind, namespace?: string): KubeObject[] {
   return renderObjects(view, kind, namespace)
     .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
     .sort((a, b) => (toSortKey(a) < toSortKey(b) ? -1 : 1));
@@ -58,7 +59,7 @@ export const getObject = (view: ClusterView, ref: ObjectRef): KubeObject | undef
 
 const toSortKey = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
 
-function renderObjects({ controller, now, pod }: ClusterView, kind: Kind, namespace?: string): KubeObject[] {
+function renderObjects({ controller, now, pod }: ClusterView, kind: AnyKind, namespace?: string): KubeObject[] {
   const { clusterState, timings } = controller;
   if (kind === 'ConfigMap' && clusterState.hasConfigMaps(namespace))
     return [...clusterState.configMaps.values()].map(({ object, changedAt, writes }) => ({

@@ -31,7 +31,7 @@ import { source } from './rules/sources.ts';
 import { statefulRules } from './rules/stateful.ts';
 import { unknownEffect } from './rules/unknown-effects.ts';
 import { unreadObjects } from './rules/unread-objects.ts';
-import { weakLink } from './rules/weak-link.ts';
+import { unlinked, weakLink } from './rules/weak-link.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
@@ -40,6 +40,7 @@ export const safetyRules: readonly SafetyRule[] = [
   source,
   intent,
   weakLink,
+  unlinked,
   renderedEffects,
   ...overrideRules,
   direction,
@@ -132,7 +133,7 @@ const maxListedSettings = 30;
 
 /** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
 const openingWord =
-  /^(?:a|all|container|image|in|init|more|no|nothing|on|pod|revision|taint|the|this|version|whether) /;
+  /^(?:a|all|container|image|in|init|more|no|nothing|on|only|pod|revision|taint|the|this|version|whether) /;
 
 function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {
   return [...Map.groupBy(objections, ({ rule }) => rule)].flatMap(([rule, own]) => {

@@ -44,7 +44,7 @@ export interface KnownFault {
 
 /** A plan and what is known about its incident. */
 export interface PlanInIncident {
-  plan: EffectivePlan & Pick<Plan, 'target' | 'pattern' | 'reverses' | 'weakLink' | 'rollback'>;
+  plan: EffectivePlan & Pick<Plan, 'target' | 'pattern' | 'reverses' | 'weakLink' | 'unlinked' | 'rollback'>;
   cluster: ClusterState;
   /** All findings of the incident, including those that the plan is not for. */
   findings?: readonly KnownFault[] | undefined;

@@ -7,7 +7,7 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { SignalType } from '../../../contracts/diagnosis/signals.ts';
-import { type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind, type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { verificationKinds, workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { createClusterState, getClusterState } from '../../evidence/state/cluster-state.ts';
@@ -39,7 +39,7 @@ export const collectedKinds: ReadonlySet<Kind> = new Set([
 ]);
 
 /** These lists take the longest, so they are started first. */
-const largestKinds: readonly Kind[] = ['Event', 'Pod'];
+const largestKinds: readonly AnyKind[] = ['Event', 'Pod'];
 const largestFirst = (query: EvidenceQuery): number =>
   query.verb === 'list' && largestKinds.includes(query.kind) ? 0 : 1;
 

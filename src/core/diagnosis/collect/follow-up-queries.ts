@@ -1,5 +1,5 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import { type Kind, type KubeObject, ObjectRef, type Pod } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind, type KubeObject, ObjectRef, type Pod } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { listBackendWorkloads } from '../../evidence/cluster/network/services.ts';
 import { listPodsOnNode } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -170,7 +170,7 @@ function getChangeQueries(cluster: ClusterState, namespace: string | undefined, 
   const refs = (changes.is === 'found' ? changes.items : []).flatMap(({ type, object }) =>
     type ? (ObjectRef.safeParse(object).data ?? []) : [],
   );
-  const changed = refs.flatMap(({ kind, namespace }) => (namespace ? kind : []));
+  const changed = refs.filter((ref) => ref.namespace).map(({ kind }) => kind);
   // Every diagnosis lists the other cluster-scoped kinds. A cluster has too many roles for that.
   const clusterRoles = refs.filter(({ kind }) => kind === 'ClusterRole' || kind === 'ClusterRoleBinding');
   const isRevised = (object: KubeObject) =>
@@ -179,7 +179,10 @@ function getChangeQueries(cluster: ClusterState, namespace: string | undefined, 
     findView(cluster, object)?.pods.some(
       ({ metadata }) => (ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0) < 86_400,
     );
-  const kinds = new Set<Kind>([...changed, ...(candidates.some(isRevised) ? (['ControllerRevision'] as const) : [])]);
+  const kinds = new Set<AnyKind>([
+    ...changed,
+    ...(candidates.some(isRevised) ? (['ControllerRevision'] as const) : []),
+  ]);
   return [
     ...[...kinds].map((kind): EvidenceQuery => ({ verb: 'list', kind, ...(namespace !== undefined && { namespace }) })),
     ...clusterRoles.slice(0, maxChangedClusterRoles).map((ref): EvidenceQuery => ({ verb: 'get', ...ref })),

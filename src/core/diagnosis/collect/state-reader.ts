@@ -241,5 +241,7 @@ async function limitToScope(
     return { ...query, namespace: undefined };
   const { namespace } = query;
   if (namespace === scope.namespace) return query;
+  // A lookup of another kind has no namespace only if its object has none.
+  if (query.verb === 'list' && namespace === undefined && !isKnownKind(query.kind)) return query;
   return namespace && called.includes(namespace) && (await scope.mayFollow?.(namespace)) ? query : undefined;
 }

@@ -2,7 +2,9 @@ import pMap from 'p-map';
 import type { DetectionSettings, TrackedProblem } from '../../../contracts/changes/detection.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import type { RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { Kind, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
 import { queueAlerts } from '../../alerts/incoming.ts';
 import type { HistoryRef } from '../../evidence/history/list-changes.ts';
 import { compareStrings, createClusterState } from '../../evidence/state/cluster-state.ts';
@@ -78,7 +80,9 @@ async function observeSuspects({ clock }: DetectionPorts, read: ScheduledRead, s
   const lists = new Map<string, Observation[]>();
   const observe = async ([namespace, objects]: [string, ObjectRef[]]) => {
     if (clock.now() > addSeconds(now, budgetSeconds)) return;
-    const kinds = new Set(objects.flatMap(({ kind }): Kind[] => (isBatchKind(kind) ? ['Job', 'CronJob'] : [kind])));
+    const kinds = new Set(
+      objects.flatMap(({ kind }): AnyKind[] => (isBatchKind(kind) ? ['Job', 'CronJob'] : [kind])).filter(isKnownKind),
+    );
     const needed = objects.every(({ kind }) => isBatchKind(kind)) ? [...kinds] : [...kinds, 'Pod' as const];
     const reads = await Promise.all(needed.map((kind) => listObjects(client, kind, namespace)));
     const at = client.toClusterTime?.(now) ?? now;

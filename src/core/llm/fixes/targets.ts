@@ -8,7 +8,9 @@ import {
   isAwsResource,
   type Resource,
 } from '../../../contracts/common/resource.ts';
-import { Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { type ClusterStateRecord, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import { getKindGroup, getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
+import { type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences } from '../../actions/consumers.ts';
@@ -30,21 +32,29 @@ import { findFocus } from '../investigation/reads/focus.ts';
 import { isInReadScope, ownsCluster } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 
-/** The evidence of an investigation, and the objects in it that the alerts name. Cached, because a model may try many fixes. */
-export const getSurroundings = memoizeByObject(({ scope, resource, clusterState }: InvestigationSubject) => {
-  // An annotation is no source of values for a model, even if `kubectl apply` usually writes it.
-  const reads = clusterState.reads.map(({ query, result }) => ({
+/** An annotation is no source of values for a model, even if `kubectl apply` usually writes it. */
+function toEvidence(record: ClusterStateRecord, added: readonly RecordedQuery[] = []): ClusterState {
+  const reads = [...record.reads, ...added].map(({ query, result }) => ({
     query,
     result:
       result.is === 'changes' ? { ...result, items: result.items.filter((item) => !isFromLastApplied(item)) } : result,
   }));
-  const cluster = createClusterState({ ...clusterState, reads });
-  const workloads = listWorkloadSummaries(cluster, scope.namespace).map(({ object }) => object);
-  const all = [...workloads, ...listKnown(cluster, 'Service', scope.namespace)].map(toTarget);
-  const isNamed = resource !== undefined && resource.kind !== 'Namespace';
-  const name = scope.workload ?? (isNamed && isApplicationResource(resource) ? resource.name : undefined);
-  return { cluster, alerting: [...all.filter((item) => item.name === name), ...(isNamed ? [resource] : [])] };
-});
+  return createClusterState({ ...record, reads });
+}
+
+const getRuleEvidence = memoizeByObject((record: ClusterStateRecord) => toEvidence(record));
+
+/** The evidence with a plan's targets, and the objects in it that the alerts name. Cached, because a model may try many fixes. */
+export const getSurroundings = memoizeByObject(
+  ({ scope, resource, clusterState, targetReads }: InvestigationSubject) => {
+    const cluster = targetReads ? toEvidence(clusterState, targetReads) : getRuleEvidence(clusterState);
+    const workloads = listWorkloadSummaries(cluster, scope.namespace).map(({ object }) => object);
+    const all = [...workloads, ...listKnown(cluster, 'Service', scope.namespace)].map(toTarget);
+    const isNamed = resource !== undefined && resource.kind !== 'Namespace';
+    const name = scope.workload ?? (isNamed && isApplicationResource(resource) ? resource.name : undefined);
+    return { cluster, alerting: [...all.filter((item) => item.name === name), ...(isNamed ? [resource] : [])] };
+  },
+);
 
 /** Returns an object of the evidence, if it is there. */
 export function findObject(cluster: ClusterState, target: Target): KubeObject | undefined {
@@ -55,7 +65,7 @@ export function findObject(cluster: ClusterState, target: Target): KubeObject | 
 /** Completes an object that a model names. The account and Region of an AWS resource come from the evidence, or from a read. */
 export function resolveObject(
   { kind, namespace: given, name }: ProposedFinding['object'],
-  { scope, clusterState: { aws } }: InvestigationSubject,
+  { scope, clusterState: { aws }, targetReads = [] }: InvestigationSubject,
   observations: readonly Observation[] = [],
 ): Resource {
   if (isAwsResource({ kind })) {
@@ -70,9 +80,24 @@ export function resolveObject(
       read.find((item) => item.kind === metricSource.kind && item.name.split(/[=,]/).includes(name)) ?? { kind, name }
     );
   }
-  const known = Kind.safeParse(kind).data;
-  const namespace = known && !kinds[known].namespaced ? undefined : (given ?? scope.namespace);
-  return { kind, name, ...(namespace !== undefined && { namespace }) };
+  const wanted = given ?? scope.namespace;
+  const found = isKnownKind(kind)
+    ? { kind, namespace: selectNamespace(kind, wanted) }
+    : (findOtherKind({ kind, namespace: wanted, name }, targetReads) ?? { kind, namespace: wanted });
+  return { kind: found.kind, name, ...(found.namespace !== undefined && { namespace: found.namespace }) };
+}
+
+/** Finds the full name of an object's kind, and whether it has a namespace. A kind of several groups must have it in one. */
+function findOtherKind({ kind, namespace, name }: Resource, reads: readonly RecordedQuery[]) {
+  const lists = reads.flatMap(({ query, result }) =>
+    query.verb === 'list' &&
+    (query.namespace ?? namespace) === namespace &&
+    [query.kind, getShortKind(query.kind), `${query.kind}.${getKindGroup(query.kind)}`].includes(kind)
+      ? { ...query, hasObject: result.is === 'objects' && result.objects.some((item) => item.metadata.name === name) }
+      : [],
+  );
+  const [only, other] = lists.length === 1 ? lists : lists.filter(({ hasObject }) => hasObject);
+  return other === undefined ? only : undefined;
 }
 
 /** Says why a fix must not change an object, if that is so. */
@@ -104,10 +129,14 @@ function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
   return [...selected, ...users].map((user) => user.object);
 }
 
-/** Whether an object serves or configures the failing workloads or what they call, calls those too, names one of them, or is named by one. */
+/**
+ * Whether the evidence of the rules shows that an object owns, serves or configures the failing workloads or what they
+ * call, calls those too, names one of them, or is named by one.
+ */
 export function isLinked(target: Target, subject: InvestigationSubject): boolean {
   if (isAwsResource(target)) return true;
-  const { cluster, alerting } = getSurroundings(subject);
+  const { alerting } = getSurroundings(subject);
+  const cluster = getRuleEvidence(subject.clusterState);
   const { workloads, others, path } = findFocus(cluster, subject);
   const objects = [...workloads.map(({ object }) => object), ...others];
   // The template of a StatefulSet does not have the names of its PVCs.
@@ -121,14 +150,21 @@ export function isLinked(target: Target, subject: InvestigationSubject): boolean
       })),
     );
   if (claims.some((claim) => toTargetKey(claim) === toTargetKey(target))) return true;
+  if (objects.some((object) => isOwnedBy(object, target))) return true;
   const known = [...alerting, ...[...path.values()].map(({ target }) => target), ...objects.map(toTarget)];
   const keys = new Set([...known.map(toTargetKey), ...listRelatedWorkloads(cluster, objects).map(toObjectKey)]);
   const users = listUsers(cluster, target);
   if (keys.has(toTargetKey(target)) || users.some((user) => keys.has(toObjectKey(user)))) return true;
+  // A name means another object in another namespace.
+  if (target.namespace !== undefined && !known.some(({ namespace }) => namespace === target.namespace)) return false;
   const listWords = (item: KubeObject | undefined) => JSON.stringify([item?.spec, item?.data]).split(/[^\w-]+/);
   const words = new Set([findObject(cluster, target), ...users].flatMap(listWords));
   return known.some(({ name }) => words.has(name)) || objects.some((item) => listWords(item).includes(target.name));
 }
+
+const isOwnedBy = ({ metadata }: KubeObject, owner: Target): boolean =>
+  (owner.namespace ?? metadata.namespace) === metadata.namespace &&
+  (metadata.ownerReferences ?? []).some(({ kind, name }) => kind === getShortKind(owner.kind) && name === owner.name);
 
 /** Lists the workloads that must be healthy after a fix: those of the alerts, and those of the given objects. */
 export function listAffected(objects: readonly Target[], subject: InvestigationSubject): Target[] {

@@ -11,13 +11,14 @@ import { findRecommendedCandidate } from './candidates.ts';
 import { formatSignature, listOfferedActions } from './catalog.ts';
 import { checkFix } from './check-fix.ts';
 import { describeCommands } from './commands/step.ts';
+import { listStepTargets, type OpenReader, readTargets } from './read-targets.ts';
 import { formatRunbookSignature } from './runbooks.ts';
 
 const ProposeInput = z.strictObject({ plan: ProposedPlan.min(1) });
 const maxResultLength = 4000;
 
 const rules = `Checks a plan and returns its diff, or why it is refused. It changes nothing. The \`plan\` of your answer has the same form and gets the same check, so call this when you are unsure.
-The steps run in order, and are approved and rolled back as one. Any Kubernetes object in scope can be a target, and of AWS resources those near the alert. A runbook or an AWS action must be the only step.`;
+The steps run in order, and are approved and rolled back as one. Whatever you can read can be a target. Write the kind of a custom resource with its group, as in Certificate.cert-manager.io. A runbook or an AWS action must be the only step.`;
 
 const kubernetesNotes = `object.patch edits any field of a workload, ConfigMap, Service, route, autoscaler or limit, and creates a missing ConfigMap. Examples of \`path\`: containers[app].env[TIMEOUT].value, containers[app].args[1], spec.template.metadata.annotations[example.com/key], data[nginx.conf], spec.ports[http].targetPort. With \`replace\`, \`value\` takes the place of that text, which must occur once. Without \`value\`, the field is removed. The consumers of a ConfigMap are restarted for you.
 You can choose numbers, switches, words and paths, and add variables, annotations and lines. The approver confirms everything but a revert or a moderate increase of resources separately. You can never write an image, command, address, identity, Secret reference or security setting. Restore its earlier value, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`.
@@ -35,13 +36,17 @@ const describeFixes = (subject: InvestigationSubject): string =>
   ].join('\n');
 
 /** Creates the tool with which a model tries a plan. Its result is a notice, so it cannot be cited as evidence. */
-export const createProposeTool = (subject: InvestigationSubject): AgentTool<z.infer<typeof ProposeInput>> => ({
+export const createProposeTool = (
+  subject: InvestigationSubject,
+  open: OpenReader,
+): AgentTool<z.infer<typeof ProposeInput>> => ({
   name: 'propose',
   description: describeFixes(subject),
   input: ProposeInput,
   async run({ plan }) {
     const from = plan.map(({ action, target }) => (target ? `${action} on ${target.kind} ${target.name}` : action));
-    const text = truncateText(redactText(describeResult(plan, subject).join('\n')), maxResultLength);
+    const withTargets = await readTargets(subject, listStepTargets(plan), open);
+    const text = truncateText(redactText(describeResult(plan, withTargets).join('\n')), maxResultLength);
     return { type: 'notice', from: from.join(', '), text };
   },
 });

@@ -1,6 +1,7 @@
-import { AgentAnswer, type InvestigationResult } from '../../../contracts/llm/investigation.ts';
+import { AgentAnswer, type InvestigationResult, type Observation } from '../../../contracts/llm/investigation.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
 import type { LlmPorts } from '../client.ts';
+import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
 import { createProposeTool } from '../fixes/tool.ts';
 import { readConfiguration } from '../unknown-names.ts';
 import { type Background, collectInitialObservations } from './context.ts';
@@ -45,6 +46,9 @@ export async function investigate(
     settings: (await ports.settings.read(tenant, 'diagnosis')).value,
   };
   const configuration = readConfiguration(subject.clusterState);
+  const open = openLazily(() => context);
+  const validate = async ({ finding }: AgentAnswer, observations: readonly Observation[]) =>
+    validateFinding(finding, observations, await readTargets(subject, listNamedObjects(finding), open));
   const result = await runAgent(ports, {
     tenant,
     incident,
@@ -58,12 +62,12 @@ export async function investigate(
       input: { request: requests[continues ?? 'opening'], ...(refusals?.length && { refusals }) },
       observe: async () => (continues === 'refusal' ? [] : collectInitialObservations(context, request)),
     },
-    tools: [...createReadTools(context), createProposeTool(subject)],
+    tools: [...createReadTools(context), createProposeTool(subject, open)],
     answer: {
       schema: AgentAnswer,
-      check: ({ finding }, observations) => validateFinding(finding, observations, subject).problems,
-      score({ finding }, observations) {
-        const { accepted } = validateFinding(finding, observations, subject);
+      check: async (answer, observations) => (await validate(answer, observations)).problems,
+      async score(answer, observations) {
+        const { accepted } = await validate(answer, observations);
         return accepted === undefined ? 0 : 1 + Number(Boolean(accepted.action ?? accepted.recommended));
       },
     },

@@ -161,20 +161,22 @@ function findExchange(entries: readonly ConversationEntry[], id: string) {
   return { own: entries.slice(start, end), isSuperseded: next !== -1, end };
 }
 
-function toResult<Answer>(
+async function toResult<Answer>(
   { message, answer: format }: AgentRequest<Answer>,
   entries: readonly ConversationEntry[],
   { status, failure }: Omit<EntryOf<'end'>, 'type'>,
-): AgentResult<Answer> {
+): Promise<AgentResult<Answer>> {
   const { own, end } = findExchange(entries, message.id);
   const observations = listObservations(entries.slice(0, end));
   const answers = listAnswers(own).flatMap(({ json, problems }) => {
     const parsed = format.schema.safeParse(parseJson(json));
     return parsed.success ? [{ answer: parsed.data, problems }] : [];
   });
-  const score = ({ answer }: { answer: Answer }) => format.score?.(answer, observations) ?? 0;
-  const best =
-    answers.find(({ problems }) => problems.length === 0) ?? answers.toSorted((a, b) => score(a) - score(b)).at(-1);
+  const findHighest = async () => {
+    const scores = await Promise.all(answers.map(({ answer }) => format.score?.(answer, observations) ?? 0));
+    return answers[scores.lastIndexOf(Math.max(...scores))];
+  };
+  const best = answers.find(({ problems }) => problems.length === 0) ?? (await findHighest());
   return {
     status,
     ...(failure !== undefined && { failure }),

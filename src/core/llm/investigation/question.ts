@@ -8,6 +8,7 @@ import {
 import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
 import type { LlmPorts } from '../client.ts';
+import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
 import { createProposeTool } from '../fixes/tool.ts';
 import type { Configuration } from '../unknown-names.ts';
 import { collectInitialObservations } from './context.ts';
@@ -57,8 +58,16 @@ const toFinding = ({ statements }: Answer, fix: z.infer<typeof Fix>): ProposedFi
 /** Lets a model answer a question. A statement whose quote does not occur in what the model read is left out. */
 export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promise<QuestionResult | AgentPause> {
   const { tenant, incident, conversation, question, earlier, live } = task;
-  const checkFix = (answer: Answer, observations: readonly Observation[]) =>
-    live && answer.fix ? validateFinding(toFinding(answer, answer.fix), observations, live.subject) : undefined;
+  const reads = live && { subject: live.subject, open: openLazily(() => live) };
+  async function checkFix(answer: Answer, observations: readonly Observation[]) {
+    if (!reads || !answer.fix) return undefined;
+    const finding = toFinding(answer, answer.fix);
+    return validateFinding(
+      finding,
+      observations,
+      await readTargets(reads.subject, listNamedObjects(finding), reads.open),
+    );
+  }
   const result = await runAgent<Answer>(ports, {
     tenant,
     incident,
@@ -71,16 +80,16 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
       input: { earlier, question },
       observe: async () => [...(await task.loadStored()), ...(live ? await collectInitialObservations(live, {}) : [])],
     },
-    tools: live ? [...createReadTools(live), createProposeTool(live.subject)] : [],
+    tools: live && reads ? [...createReadTools(live), createProposeTool(reads.subject, reads.open)] : [],
     answer: {
       schema: live ? Answer : Answer.omit({ fix: true }),
-      check(answer, observations) {
+      async check(answer, observations) {
         const problems = answer.statements.flatMap(
           (statement, index) => checkQuote(statement, index, observations) ?? [],
         );
         return problems.length > 0
           ? problems.map((problem) => `Rejected: ${problem}.`)
-          : (checkFix(answer, observations)?.problems ?? []);
+          : ((await checkFix(answer, observations))?.problems ?? []);
       },
     },
   });
@@ -92,7 +101,7 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
     return { failure: sanitizeReply(`The answer was not supported by its sources. ${problems.join(' ')}`), notes: [] };
 
   const supported = { ...answer, statements };
-  const checked = checkFix(supported, observations);
+  const checked = await checkFix(supported, observations);
   const notes = [
     ...(status === 'answered' ? [] : [`The model stopped reading ${describeLimit(status)}.`]),
     ...(statements.length < answer.statements.length

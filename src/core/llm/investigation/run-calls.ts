@@ -20,7 +20,7 @@ export interface AnswerFormat<Answer> {
   /** Returns a sentence for each part that is rejected. The model may correct them `maxRepairs` times. */
   check?(answer: Answer, observations: readonly Observation[]): readonly string[] | Promise<readonly string[]>;
   /** If no answer is free of problems, the one with the highest score is returned, and of those the latest. */
-  score?(answer: Answer, observations: readonly Observation[]): number;
+  score?(answer: Answer, observations: readonly Observation[]): Promise<number>;
 }
 
 /** What is needed to run the calls of a reply. */

@@ -2,6 +2,7 @@ import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ConnectionInfo } from '../../../contracts/connectors/request.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
@@ -15,6 +16,8 @@ export interface InvestigationSubject {
   /** What the alerts are about. */
   resource?: Resource | undefined;
   clusterState: ClusterStateRecord;
+  /** What was read to check a model's plan, because `clusterState` lacks its targets. It makes no name known. */
+  targetReads?: readonly RecordedQuery[];
   /** The rule-based diagnosis of `clusterState`. */
   diagnosis: Diagnosis;
   /** The records of its findings. Their fixes are the candidate plans. */

@@ -312,9 +312,10 @@ describe('a value', () => {
   test.each([
     buildStep('workload.restart', 'Deployment/billing'),
     buildStep('pod.evict', 'Deployment/orders', { pods: ['billing-h1-0'] }),
-  ])('of an object without a known link is planned with a warning: $action', (step) => {
+  ])('of an object without a known link is confirmed by its approver: $action', (step) => {
     expect(requirePlan(step).warnings).toContainEqual({
       rule: 'unlinked',
+      needsConfirmation: true,
       message: expect.stringContaining('Deployment shop/billing'),
     });
   });
@@ -597,14 +598,14 @@ describe('an ECS service', () => {
   });
 
   test('is also offered the AWS actions that only a user can run', () => {
-    const offered = createProposeTool(subject).description.match(/^[\w.-]+(?= \{)/gm);
+    const offered = createProposeTool(subject, expect.unreachable).description.match(/^[\w.-]+(?= \{)/gm);
     expect(offered).toEqual(expect.arrayContaining(['change.revert', 'ecs.scale', 'ecs.redeploy', 'runbook.flush']));
     expect(offered).not.toContain('workload.restart');
   });
 });
 
 describe('the tool', () => {
-  const tool = createProposeTool(store);
+  const tool = createProposeTool(store, expect.unreachable);
   const run = async (step: ProposedStep) => (await tool.run({ plan: [step] })).text;
 
   test('lists the actions compactly', () => {

@@ -1,3 +1,4 @@
+import { formatResource } from '../../../../contracts/common/resource.ts';
 import { confirm, noteLimit, type SafetyRule, warn } from '../rule.ts';
 
 const objections = {
@@ -14,4 +15,13 @@ const objections = {
 export const weakLink: SafetyRule = {
   id: 'weak-link',
   check: ({ plan }) => (plan.weakLink === undefined ? [] : objections[plan.weakLink]),
+};
+
+/** Has the approver confirm each target that an LLM found, and to which no selector, reference or call leads. */
+export const unlinked: SafetyRule = {
+  id: 'unlinked',
+  check: ({ plan }) =>
+    (plan.unlinked ?? []).flatMap((object) =>
+      confirm(`only the LLM links ${formatResource(object)} to this incident, so check that it is the right target`),
+    ),
 };

@@ -74,6 +74,8 @@ export async function loadSubject(
   };
 }
 
+type ReadPorts = Pick<Ports, 'store' | 'settings' | 'clock' | 'clusters' | 'aws' | 'inventory' | 'evidence'>;
+
 /**
  * Opens everything that the agent may read about an incident, with the reader identity.
  *
@@ -81,7 +83,21 @@ export async function loadSubject(
  * @throws MendgateError as {@link loadSubject} does, or if the cluster or account cannot be opened.
  */
 export async function openReadContext(
-  ports: SearchPorts & Pick<Ports, 'clock' | 'clusters' | 'aws' | 'inventory' | 'evidence'>,
+  ports: SearchPorts & ReadPorts,
+  incident: Incident,
+  clusterState: ClusterStateRecord,
+  user?: Principal,
+): Promise<ToolContext> {
+  const context = await openClients(ports, incident, clusterState, user);
+  const excludeSamples = context.cluster === undefined || incident.cluster !== simulatedClusterId;
+  const search = (text: string) =>
+    searchKnowledge(ports, incident.tenant, { text, profile: 'planning', excludeSamples });
+  return { ...context, search };
+}
+
+/** Like {@link openReadContext}, without the knowledge base. */
+export async function openClients(
+  ports: ReadPorts,
   incident: Incident,
   clusterState: ClusterStateRecord,
   user?: Principal,
@@ -102,12 +118,9 @@ export async function openReadContext(
     }),
     recordToolCall: (call: SourceToolCall) => recordToolCall(ports, { tenant, incident: incident.id }, call),
   };
-  const createSearch = (excludeSamples: boolean) => (text: string) =>
-    searchKnowledge(ports, tenant, { text, profile: 'planning', excludeSamples });
   const { aws, probes, notExamined } = clusterState;
-  if (probes !== undefined || notExamined !== undefined) return { ...shared, search: createSearch(true) };
-  if (!hasCluster(clusterState))
-    return { ...shared, aws: await openAwsScope(ports, incident, clusterState), search: createSearch(true) };
+  if (probes !== undefined || notExamined !== undefined) return shared;
+  if (!hasCluster(clusterState)) return { ...shared, aws: await openAwsScope(ports, incident, clusterState) };
   const cluster = requireCluster(incident);
   const client = await ports.clusters.open(cluster, 'reader', { session });
   // A simulated cluster has nothing to do with a connected account.
@@ -117,6 +130,5 @@ export async function openReadContext(
     // The cluster can be investigated even if no account opens.
     aws: mayUseAws ? await openAwsScope(ports, incident, clusterState).catch(() => undefined) : undefined,
     cluster: attachHistory(ports.store, { tenant, cluster, client }, { at: now ?? clusterState.at, project }),
-    search: createSearch(cluster !== simulatedClusterId),
   };
 }

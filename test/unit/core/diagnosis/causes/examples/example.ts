@@ -61,7 +61,7 @@ export const fromNamespace =
   () => {
     const [restricted, unrestricted] = [createFakeCluster({ fixtures }, 'shop'), createFakeCluster({ fixtures })];
     const list: Cluster['list'] = (kind, namespace) =>
-      (clusterKinds.includes(kind) ? unrestricted : restricted).list(kind, namespace);
+      (clusterKinds.some((item) => item === kind) ? unrestricted : restricted).list(kind, namespace);
     return collect({ ...restricted, list } as Cluster, collectedAt, { namespace: 'shop' });
   };
 
