@@ -5,7 +5,7 @@ import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clust
 import { formatOwnManager } from '../../../src/contracts/changes/change.ts';
 import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
-import { Kind, type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
+import { Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../src/contracts/remediation/plan.ts';
 import { hasRollback, type KubernetesStep, listRollbackOrder } from '../../../src/contracts/remediation/step.ts';
 import { actions, findAction } from '../../../src/core/actions/registry.ts';

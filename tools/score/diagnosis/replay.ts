@@ -85,7 +85,7 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
     if (item.kind === 'EndpointSlice') objects.set(key, alignEndpointNodes(item, objects));
   const all = [...objects.values()];
   const getReadError = ({ kind }: { kind: string }): MendgateError | undefined => {
-    const reason = evidence.refused?.[kind];
+    const reason = evidence.refused?.[kind as Kind];
     if (reason === 'forbidden')
       return new MendgateError('Forbidden', `Not authorized to list ${kind}`, 'Grant the list permission.');
     return reason && new MendgateError('Unavailable', `${kind}: not in the snapshot`, 'Take a new snapshot.');
