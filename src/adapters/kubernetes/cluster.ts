@@ -13,6 +13,7 @@ import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, 
 import { listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
 import type { HttpResponse } from './request.ts';
+import { readOwnNamespace } from './own-namespace.ts';
 import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus, parseWarnings } from './response.ts';
 import { createTransport } from './transport.ts';
 
@@ -74,6 +75,7 @@ export function createKubernetesCluster(
       isKnownKind(kind)
         ? listAll(transport, caller, limits, kind, namespace, options)
         : listType(await findType(kind), { namespace }, options),
+    getOwnNamespace: () => readOwnNamespace(connection),
     listCustomResources: (...args) => listCustomResources(transport, caller, limits, ...args),
     listObjects(type, { namespace, ...query }) {
       const { kind } = type;

@@ -24,6 +24,8 @@ export const collectedNamespaces = '*';
 export interface ClusterState {
   /** The time collection started. Ages are computed relative to it. */
   readonly at: Instant;
+  /** The namespace of Mendgate's ServiceAccounts. Only the live state that a plan is built from has it. */
+  readonly ownNamespace?: string | undefined;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
   /** Set if configured addresses were checked. */

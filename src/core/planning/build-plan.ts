@@ -123,7 +123,7 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
   const decision = isFromLlm ? { confidence: analysis.confidence, stopgap: call.stopgap } : opinion;
   const decided = applyDecision(assemblePlan(options, action, drafted, manager), decision);
-  const assembled = leaveProtectedSteps(decided, guardrails);
+  const assembled = leaveProtectedSteps(decided, guardrails, cluster.ownNamespace);
   const checked = checkPlan(assembled, options);
   if ('refused' in checked) {
     const { is, ...refusal } = checked;

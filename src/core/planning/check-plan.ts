@@ -50,10 +50,10 @@ export function checkPlan(
     const isSound = refusals.length === 1 && !found.some(({ needsConfirmation }) => needsConfirmation);
     return { refused: refusal.message, is: refusal.rule === 'operator' && isSound ? 'misplaced' : 'unsafe' };
   }
-  const check = checkGuardrails(plan, guardrails);
+  const check = checkGuardrails(plan, guardrails, cluster.ownNamespace);
   if (!check.ok) return { refused: check.message, is: 'restricted' };
 
-  const warnings = [...found, ...(rules ? [] : warnOfProtectedNamespaces(plan, guardrails))];
+  const warnings = [...found, ...(rules ? [] : warnOfProtectedNamespaces(plan, guardrails, cluster))];
   const toConfirm = warnings.filter(({ needsConfirmation }) => needsConfirmation).map(({ message }) => message);
   const isLossy = ({ effect, ref }: PlanStep) =>
     effect === 'reversible' && lossy.some((resource) => toTargetKey(resource) === toTargetKey(ref));
@@ -74,12 +74,20 @@ export function checkPlan(
 }
 
 /** No change in a protected namespace is routine, even though a user makes it. */
-function warnOfProtectedNamespaces(plan: Plan, guardrails: Guardrails): SafetyWarning[] {
+function warnOfProtectedNamespaces(
+  plan: Plan,
+  guardrails: Guardrails,
+  { ownNamespace }: ClusterState,
+): SafetyWarning[] {
+  const rule = 'protected-namespace';
+  const isOwn = ownNamespace && listEffects(plan).some(({ resource }) => resource.namespace === ownNamespace);
+  const message = `Namespace ${ownNamespace} is Mendgate's own, so the change can stop Mendgate or alter what it may do.`;
   const namespaces = new Set(plan.steps.flatMap((step) => findProtectedNamespace(step, plan, guardrails) ?? []));
-  return [...namespaces].map((namespace) => ({
-    rule: 'protected-namespace',
+  const warnings = [...namespaces].map((namespace) => ({
+    rule,
     message: `Other workloads may depend on what runs in the protected namespace ${namespace}.`,
   }));
+  return isOwn ? [{ rule, message, isDanger: true }, ...warnings] : warnings;
 }
 
 /**

@@ -3,6 +3,7 @@ import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { findProtection, type Protection } from '../../contracts/kubernetes/protection.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import {
@@ -18,7 +19,7 @@ import { type Action, listRules } from '../actions/action.ts';
 import { actions, findAction, listCallParts } from '../actions/registry.ts';
 import { assessRisk } from '../actions/risk.ts';
 import type { Effect } from '../actions/safety/effects/effects.ts';
-import { listEffects } from '../actions/safety/effects/effects.ts';
+import { listEffects, listRemovedPods } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { formatPointer, isJsonEqual } from '../platform/common/json.ts';
@@ -85,10 +86,18 @@ export type GuardrailResult = { ok: true } | { ok: false; field: string; found: 
 
 /**
  * Checks the effects of any plan against an owner's limits. Disabled actions and the largest values apply to every step.
- * Only a user's step may change a protected namespace, or a kind that Mendgate is never permitted to write.
+ * Only a user's step may change a protected namespace, or what Mendgate is never permitted to write.
+ *
+ * @param ownNamespace - That of Mendgate's ServiceAccounts in the plan's cluster.
  */
-export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailResult {
+export function checkGuardrails(plan: Plan, guardrails: Guardrails, ownNamespace?: string): GuardrailResult {
   const own = [...plan.steps, ...(plan.finalSteps ?? [])].filter((step) => !isUserStep(step));
+  for (const step of own) {
+    const protection = findStepProtection(step, ownNamespace);
+    if (protection === undefined) continue;
+    const message = `Mendgate never changes ${protection.name}, and no setting allows it. A user must run "${step.title}".`;
+    return { ok: false, field: 'ref', found: formatResource(step.ref), message };
+  }
   const [namespace] = own.flatMap((step) => findProtectedNamespace(step, plan, guardrails) ?? []);
   if (namespace !== undefined) return toResult(toViolation('namespace', namespace, 'only unprotected namespaces'));
   const ungranted = own.filter(targetsCluster).find(({ ref }) => !isWrittenByAction(ref.kind));
@@ -107,10 +116,13 @@ export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailRe
 export const checkDraftedSteps = (plan: Plan, guardrails: Guardrails): GuardrailResult =>
   toResult(findDraftViolation(plan, guardrails));
 
-/** Leaves to a user each step that has an effect in a protected namespace. */
-export const leaveProtectedSteps = (plan: Plan, guardrails: Guardrails): Plan => ({
+/** Leaves to a user each step that writes a protected object, or has an effect in a protected namespace. */
+export const leaveProtectedSteps = (plan: Plan, guardrails: Guardrails, ownNamespace?: string): Plan => ({
   ...plan,
   steps: plan.steps.map((step) => {
+    const protection = findStepProtection(step, ownNamespace);
+    // No grant would help, so this reason replaces any other.
+    if (protection !== undefined) return { ...step, byUser: { reason: `it never changes ${protection.name}` } };
     const namespace = findProtectedNamespace(step, plan, guardrails);
     return namespace === undefined ? step : leaveToUser(step, `namespace ${namespace} is protected`);
   }),
@@ -118,6 +130,11 @@ export const leaveProtectedSteps = (plan: Plan, guardrails: Guardrails): Plan =>
 
 const isWrittenByAction = (kind: string): boolean =>
   actions.some(({ rules }) => rules.some((rule) => rule.kind === kind));
+
+function findStepProtection(step: PlanStep, ownNamespace: string | undefined): Protection | undefined {
+  const written = targetsCluster(step) ? [step.ref, ...listRemovedPods({ steps: [step] })] : [];
+  return written.flatMap((ref) => findProtection(ref, ownNamespace) ?? [])[0];
+}
 
 function refuseDisabledAction(id: string, { action }: Plan): GuardrailResult {
   const subject = id === action.id ? `the action ${id}` : `the plan has the effect of the action ${id}, which`;

@@ -123,7 +123,8 @@ async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: In
   const scaled = subjects.flatMap(({ target, mayScale }) => (mayScale ? findObject(listed, target) : []));
   queries.push(...[...new Set(scaled)].flatMap((object) => listSaturationLogs(listed, object)));
   const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
-  return logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
+  const state = logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
+  return { ...state, ownNamespace: await cluster.getOwnNamespace?.() };
 }
 
 /** Enough to reach the start of a container that has just migrated a database. */

@@ -47,6 +47,7 @@ function guardMethods<Client extends object>(
 }
 
 const clusterMethods: MethodKinds<Cluster> = {
+  getOwnNamespace: 'local',
   getRedactionKey: 'local',
   readHistory: 'local',
   list: 'read',

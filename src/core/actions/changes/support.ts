@@ -47,15 +47,9 @@ export function restartConsumers(
   return { writes, solution: sentences.join(' ') };
 }
 
-/** Whether the objects of a kind decide who may do what, or what the API server admits. */
-export const controlsAccess = (kind: string): boolean =>
-  /^(?:Cluster)?Role(?:Binding)?$|WebhookConfiguration$/.test(kind);
-
 /** Says why a user makes a write to a kind that no permission group covers. */
 export const explainUngranted = (kind: string, verb: 'change' | 'recreate'): string =>
-  controlsAccess(kind)
-    ? `it never changes ${kind.endsWith('WebhookConfiguration') ? 'admission webhooks' : 'RBAC'}`
-    : `it is never permitted to ${verb} objects of the kind ${kind}`;
+  `it is never permitted to ${verb} objects of the kind ${kind}`;
 
 /** Why a change cannot be undone exactly. Unlike after any other refusal, the rest of its release can still be undone. */
 export interface Omission extends ActionRefusal {

@@ -138,11 +138,13 @@ function copyJob({ apiVersion, kind, metadata, spec }: z.infer<typeof JobWithTem
   );
   const name = `${metadata.name.slice(0, 55)}-${hash('sha256', metadata.uid ?? metadata.name).slice(0, 7)}`;
   // Setting blockOwnerDeletion can require a permission on the CronJob's finalizers.
-  const ownerReferences = metadata.ownerReferences?.map(({ blockOwnerDeletion: _block, ...owner }) => owner);
+  const ownerReferences = metadata.ownerReferences
+    ?.filter((owner) => owner.kind === 'CronJob')
+    .map(({ blockOwnerDeletion: _block, ...owner }) => owner);
   return {
     apiVersion,
     kind,
-    metadata: { namespace: metadata.namespace, name, ...(ownerReferences && { ownerReferences }) },
+    metadata: { namespace: metadata.namespace, name, ...(ownerReferences?.length && { ownerReferences }) },
     spec: { ...settings, template: { ...template, metadata: { ...template.metadata, labels } } },
   };
 }

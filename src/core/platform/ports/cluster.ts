@@ -96,6 +96,8 @@ export interface Cluster {
   readonly missingLists?: readonly { kind: Kind; namespace: string; reason: string }[];
   /** Adjusts a time for the cluster's observed clock skew, for computing the age of objects. */
   toClusterTime?(at: Instant): Instant;
+  /** Returns the namespace of the ServiceAccount that this client acts as, if it is one. Mendgate never writes there. */
+  getOwnNamespace?(): Promise<string | undefined>;
   /** Returns the key for pseudonyms. Without one, they are comparable only within one collection. */
   getRedactionKey?(): Promise<string>;
   /** Lists the objects of any kind but Secret, which every method refuses. A cluster-scoped kind ignores `namespace`. */

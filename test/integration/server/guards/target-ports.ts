@@ -8,6 +8,7 @@ export const targetPorts = {
     writes: ['patch', 'create', 'delete', 'evict'],
     reads: [
       'toClusterTime',
+      'getOwnNamespace',
       'getRedactionKey',
       'list',
       'get',

@@ -34,7 +34,7 @@ const withChanges = (changes: FieldChange[], object = deployment()): Plan => ({
 });
 const bare = deployment(podTemplate(app({ resources: {} })));
 
-const check = (...args: Parameters<typeof checkGuardrails>) =>
+const check = (...args: Parameters<typeof checkDraftedSteps>) =>
   [checkGuardrails(...args), checkDraftedSteps(...args)].find(({ ok }) => !ok) ?? { ok: true };
 const memoryLimit = 'spec.template.spec.containers.app.resources.limits.memory';
 

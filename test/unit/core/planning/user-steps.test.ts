@@ -51,7 +51,7 @@ describe('a change to a kind that is never granted', () => {
     [
       'a webhook',
       () => planRevert(webhooks('Ignore'), webhooks('Fail')),
-      'it never changes admission webhooks',
+      'it never changes admission webhooks and policies',
       /^\+ +failurePolicy: Ignore$/m,
     ],
     [
@@ -65,7 +65,7 @@ describe('a change to a kind that is never granted', () => {
     expect(plan.steps).toMatchObject([{ byUser: { reason } }]);
     expect(plan.diff).toMatch(line);
     expect(summarizeSafety(plan).level).toBe('danger');
-    expect(checkGuardrails(asMendgates(plan), guardrails)).toMatchObject({ ok: false, field: 'ref.kind' });
+    expect(checkGuardrails(asMendgates(plan), guardrails)).toMatchObject({ ok: false, field: 'ref' });
   });
 });
 

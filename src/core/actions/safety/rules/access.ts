@@ -3,6 +3,7 @@
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
 import { joinPath, listValueChanges, listValues } from '../../../evidence/changes/fields.ts';
 import { getField } from '../../../evidence/changes/revert.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -12,7 +13,6 @@ import type { SettingChange } from '../../../evidence/settings/settings.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
-import { controlsAccess } from '../../changes/support.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
@@ -229,9 +229,8 @@ function objectTo({ clause, isCertain }: Widening, isUnwanted: boolean): Objecti
 
 /** Even an earlier state of a role or a webhook can grant access that somebody has revoked for a reason. */
 function listAccessControl({ resource }: Effect): Widening[] {
-  if (!controlsAccess(resource.kind)) return [];
-  const clause = `${formatResource(resource)} may allow requests to the Kubernetes API that are refused now`;
-  return certainly(clause);
+  const harm = findAccessProtection(resource)?.harm;
+  return harm === undefined ? [] : certainly(`a change of ${formatResource(resource)} ${harm}`);
 }
 
 function listAwsAccess({ resource, field }: Effect): Widening[] {

@@ -5,6 +5,7 @@ import type { PlanStep } from '../../../../contracts/remediation/step.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext, ObserveContext } from '../executor.ts';
+import { refuseProtectedWrites } from './protected-writes.ts';
 
 /** A cluster client and the options for its writes. */
 export interface ClusterWriter {
@@ -20,10 +21,10 @@ export async function openForDryRun({ ports, proposal }: DryRunContext): Promise
   };
 }
 
-/** Opens the plan's cluster with the executor identity. */
+/** Opens the plan's cluster with the executor identity. Every write and every rollback uses this client. */
 export async function openForExecution({ ports, proposal, attribution }: ExecutionContext): Promise<ClusterWriter> {
   return {
-    cluster: await ports.clusters.open(requireCluster(proposal), 'executor', attribution),
+    cluster: refuseProtectedWrites(await ports.clusters.open(requireCluster(proposal), 'executor', attribution)),
     options: { dryRun: false, manager: formatOwnManager(proposal.id) },
   };
 }
