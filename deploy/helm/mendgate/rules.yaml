@@ -1105,10 +1105,10 @@ kinds:
     refusals:
       - pattern: ^secrets[.]core$|[.](rbac[.]authorization|authentication)[.]k8s[.]io$
         reason: gives access to credentials or permissions, so it cannot be granted
-      - pattern: "[.]admissionregistration[.]k8s[.]io$"
-        reason: decides what the API server admits, so Mendgate never writes it
       - pattern: ^(nodes[.]core|nodes[.]metrics[.]k8s[.]io|namespaces[.]core|persistentvolumes[.]core|ingressclasses[.]networking[.]k8s[.]io|storageclasses[.]storage[.]k8s[.]io|priorityclasses[.]scheduling[.]k8s[.]io|apiservices[.]apiregistration[.]k8s[.]io|validatingwebhookconfigurations[.]admissionregistration[.]k8s[.]io|mutatingwebhookconfigurations[.]admissionregistration[.]k8s[.]io|clusterroles[.]rbac[.]authorization[.]k8s[.]io|clusterrolebindings[.]rbac[.]authorization[.]k8s[.]io)$
         reason: is cluster-scoped, and a kind is granted only in namespaces
+      - pattern: ^secrets[.]core$|[.]authorization[.]k8s[.]io$|[.]authorization[.]openshift[.]io$|[.]authentication[.]k8s[.]io$|[.]certificates[.]k8s[.]io$|[.]admissionregistration[.]k8s[.]io$|[.]kyverno[.]io$|[.]gatekeeper[.]sh$|[.]kubewarden[.]io$|[.]security[.]openshift[.]io$|[.]apiextensions[.]k8s[.]io$|[.]apiregistration[.]k8s[.]io$|[.]apiserver[.]k8s[.]io$|^namespaces[.]core$
+        reason: decides who has access or what is admitted, so Mendgate never writes it
   podDryRun:
     apiGroups:
       - ""

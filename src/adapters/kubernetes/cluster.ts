@@ -12,8 +12,8 @@ import { createTypeFinder, findResourceTypes, listCustomResources, listResourceT
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
 import { listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
-import type { HttpResponse } from './request.ts';
 import { readOwnNamespace } from './own-namespace.ts';
+import type { HttpResponse } from './request.ts';
 import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus, parseWarnings } from './response.ts';
 import { createTransport } from './transport.ts';
 

@@ -3,6 +3,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { kinds } from '../../contracts/kubernetes/core.ts';
+import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
 
 /** Returns the name of a kind in a grant. The core API group is written `core`. */
 export const formatGrantName = ({ group, plural }: { group: string; plural: string }): string =>
@@ -17,6 +18,13 @@ const credentials = {
   pattern: '^secrets[.]core$|[.](rbac[.]authorization|authentication)[.]k8s[.]io$',
   reason: 'gives access to credentials or permissions, so it cannot be granted',
 };
+const protectedPattern = protectedKinds
+  .flatMap(({ groups = [], coreKinds = {} }) => [
+    ...groups.map((group) => `.${group}$`),
+    ...Object.values(coreKinds).map((plural) => `^${plural}.core$`),
+  ])
+  .join('|')
+  .replaceAll('.', '[.]');
 
 /**
  * What decides whether a kind can be granted, and which rules it then gets. It is data, so that the Helm chart can apply
@@ -37,13 +45,10 @@ export const kindGrantRules = {
     refusals: [
       credentials,
       {
-        pattern: '[.]admissionregistration[.]k8s[.]io$',
-        reason: 'decides what the API server admits, so Mendgate never writes it',
-      },
-      {
         pattern: matchAny(builtInTypes.filter(({ namespaced }) => !namespaced)),
         reason: 'is cluster-scoped, and a kind is granted only in namespaces',
       },
+      { pattern: protectedPattern, reason: 'decides who has access or what is admitted, so Mendgate never writes it' },
     ],
   },
 };

@@ -14,12 +14,13 @@ import { deployment, guardrails, outOfMemory, toRecord } from '../../../support/
 import { object, toTarget } from '../actions/safety/world.ts';
 
 /** Plans the first fix that the rules recommend. */
-function planFix(analysis: AnalysisResult, objects: KubeObject[], limits = guardrails): Plan {
+function planFix(analysis: AnalysisResult, objects: KubeObject[], limits = guardrails, ownNamespace?: string): Plan {
   const record = toRecord(...objects);
   const suggestions = suggestRemediations(analysis, limits, record);
   const [action] = filterPlannable(suggestions);
   if (action === undefined) throw new Error(suggestions[0]?.message);
-  const result = buildPlan({ analysis, action, cluster: createClusterState(record), guardrails: limits });
+  const cluster = { ...createClusterState(record), ownNamespace };
+  const result = buildPlan({ analysis, action, cluster, guardrails: limits });
   if ('refused' in result) throw new Error(result.refused);
   return result.plan;
 }
@@ -67,6 +68,15 @@ describe('a change to a kind that is never granted', () => {
     expect(summarizeSafety(plan).level).toBe('danger');
     expect(checkGuardrails(asMendgates(plan), guardrails)).toMatchObject({ ok: false, field: 'ref' });
   });
+});
+
+test("only a user changes Mendgate's own namespace, whatever exception the guardrails have", () => {
+  const protectedNamespaceExceptions = [{ namespace: 'shop', actions: ['workload.set-resources'] }];
+  const limits = { ...guardrails, protectedNamespaceExceptions };
+  const plan = planFix(outOfMemory(), [deployment()], limits, 'shop');
+  expect(plan.steps).toMatchObject([{ byUser: { reason: 'it never changes its own namespace' } }]);
+  expect(summarizeSafety(plan).level).toBe('danger');
+  expect(checkGuardrails(asMendgates(plan), limits, 'shop')).toMatchObject({ ok: false, field: 'ref' });
 });
 
 describe('a fix in a protected namespace', () => {
