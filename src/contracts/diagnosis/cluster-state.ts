@@ -9,6 +9,7 @@ import { Target } from '../remediation/plan.ts';
 import { AddressCheck } from './address-check.ts';
 import { DatabaseRead } from './databases.ts';
 import { FailedRead, LogStore } from './evidence.ts';
+import { RefusedWrite } from './refused-write.ts';
 import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
 
 /** A read request against a cluster: a list, a single object, container logs, custom resources or signals. */
@@ -128,6 +129,8 @@ export const ClusterStateRecord = z.strictObject({
   databases: z.array(DatabaseRead).optional(),
   /** The commits in the releases of the workloads that the incident is about. No rule reads them. */
   commits: z.array(CommitRange).optional(),
+  /** The errors of the incident's earlier plans. */
+  refusedWrites: z.array(RefusedWrite).optional(),
   /** Set if the subject is an AWS resource, or if the objects in `reads` lead to any. A record can have both. */
   aws: AwsEvidence.optional(),
   /** Set instead of `reads` if the subject is a probed service. */

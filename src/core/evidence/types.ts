@@ -6,6 +6,7 @@ import type { LogResult } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
+import { type RefusedWrite } from '../../contracts/diagnosis/refused-write.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
 import type { KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
 import { type AnyKind } from '../../contracts/kubernetes/core.ts';
@@ -32,6 +33,8 @@ export interface ClusterState {
   readonly addressChecks?: readonly AddressCheck[] | undefined;
   /** The databases on the path of the alerts that have an evidence source. */
   readonly databases?: readonly DatabaseRead[] | undefined;
+  /** The errors of the incident's earlier plans. */
+  readonly refusedWrites?: readonly RefusedWrite[] | undefined;
   /** The commits of recent releases. Anyone who can commit writes their text, so no decision may depend on them. */
   readonly commits?: readonly CommitRange[] | undefined;
   /**

@@ -2,11 +2,13 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { hasRollback, isUserStep, leaveToUser } from '../../contracts/remediation/step.ts';
+import { hasLastingEffect, hasRollback, isUserStep, leaveToUser } from '../../contracts/remediation/step.ts';
+import { parseAdmissionError } from '../evidence/cluster/admission/rejection-messages.ts';
+import { isSameTarget } from '../evidence/format.ts';
 import { describeMissingGrants } from '../planning/permissions.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
-import { type DryRunContext, isResultUnknown, type StepDryRun } from './executors/executor.ts';
+import { type DryRunContext, isRejection, type StepDryRun } from './executors/executor.ts';
 import { formatName } from './executors/kubernetes/client.ts';
 import { getExecutor } from './executors/registry.ts';
 
@@ -82,10 +84,32 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepC
     return await getExecutor(step).dryRun(step, context);
   } catch (thrown) {
     const error = toMendgateError(thrown);
-    if (isResultUnknown(error)) throw error;
+    if (!isRejection(error)) throw error;
     if (error.code === 'Forbidden') return { ...skip(`skipped: ${error.message}`), isDenied: true };
-    return { forward: { ok: false, message: `the dry run was rejected: ${error.message}` } };
+    const earlier = findStepForObstacle(error.message, step, context);
+    if (earlier === undefined) return { forward: { ok: false, message: `the dry run was rejected: ${error.message}` } };
+    return {
+      forward: { ok: true, message: `"${step.title}" cannot be tried before "${earlier.title}" has run` },
+      rollback: { ok: true, message: `The rollback of "${step.title}" cannot be tried yet either.` },
+      warnings: [`"${step.title}" fails unless "${earlier.title}" removes this error: ${error.message}`],
+    };
   }
+}
+
+/** Objects of these kinds decide whether the API server admits other objects. */
+const admissionKind =
+  /^(?:\w+WebhookConfiguration|\w+AdmissionPolicy(?:Binding)?|ResourceQuota|LimitRange|Namespace)(?:\.|$)/;
+
+/** Finds an earlier step of the plan that may remove what has kept the API server from admitting a step. */
+function findStepForObstacle(error: string, step: PlanStep, { proposal, index }: DryRunContext): PlanStep | undefined {
+  const refusal = parseAdmissionError(error);
+  if (refusal === undefined) return undefined;
+  // The backend of a webhook is known only by the name of its Service in the error.
+  const names = new Set(refusal.is === 'webhook-unavailable' ? refusal.detail.split(/[^\w-]+/) : [refusal.name]);
+  return proposal.plan.steps
+    .slice(0, index)
+    .filter(hasLastingEffect)
+    .findLast(({ ref }) => !isSameTarget(ref, step.ref) && (admissionKind.test(ref.kind) || names.has(ref.name)));
 }
 
 const skip = (message: string): StepDryRun => ({

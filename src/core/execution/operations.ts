@@ -15,7 +15,13 @@ import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
-import { type ExecutionContext, type ExecutorPorts, isResultUnknown, type StepResult } from './executors/executor.ts';
+import {
+  type ExecutionContext,
+  type ExecutorPorts,
+  isRejection,
+  isResultUnknown,
+  type StepResult,
+} from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
 import { guardWrites } from './write-guard.ts';
 
@@ -111,7 +117,7 @@ async function callExecutor(
     if (error instanceof NotSentError && context.attempt === 'first' && direction === 'forward')
       return { outcome: 'refused', message: error.message };
     // A rejection says nothing about what earlier calls did.
-    if (!isResultUnknown(error))
+    if (direction === 'forward' ? isRejection(error) : !isResultUnknown(error))
       return { outcome: context.attempt === 'first' ? 'refused' : 'failed', message: error.message };
     // An outage must not end a step that may wait for days.
     if (context.attempt === 'poll')

@@ -3,6 +3,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import { awaitsOtherFault, type Proposal, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../contracts/remediation/step.ts';
+import { findFailedWebhook } from '../evidence/cluster/admission/refused-writes.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -20,7 +21,7 @@ type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number };
 
 /**
  * Decides whether an incident that would otherwise be escalated is investigated again. That is so if a fix has left a
- * new state behind and, with a model, also if its plans were rolled back, were rejected, did not pass the dry run or only read something.
+ * new state behind or an error has revealed another fault and, with a model, also if its plans were rolled back, were rejected, did not pass the dry run or only read something.
  *
  * @param remediations - Those of the current investigation. All have ended.
  * @returns The input of the next investigation, or undefined if there is none.
@@ -34,7 +35,12 @@ export async function planFollowUp(
   const hasNewState = remediations.some(
     (item) => item.outcome === 'kept' && ['finding', 'report'].includes(item.source.type) && !awaitsOtherFault(item),
   );
-  if (!hasNewState && !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value)))
+  const hasObstacle = remediations.some((item) => findFailedWebhook(item.reason) !== undefined);
+  if (
+    !hasNewState &&
+    !hasObstacle &&
+    !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value))
+  )
     return undefined;
   const endings = await Promise.all(remediations.map((remediation) => classifyEnding(store, remediation)));
   const spent = endings.filter((ending) => ending.is === 'spent');

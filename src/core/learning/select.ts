@@ -27,7 +27,9 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const isFromRules = getOrigin(finding.analysis) === 'rules';
   const canRecall = isFromRules && chosen?.inputs === undefined;
   // The history is kept by object, but a model can attach the same change to a finding on another one.
-  const spent = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
+  const earlier = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
+  // Unless this investigation follows the refusal at once, a user may have removed its reason.
+  const spent = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const findObstacle = (plan: Plan) => findRepeat(plan, spent) ?? findReadObstacle(plan, spent, sendLogs);
   const isChangeBlamed = listBlamed(finding.analysis).length > 0;

@@ -45,7 +45,9 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
       // The approver did not want the plan as it was before their edit either.
       if (proposal.status === 'rejected')
         return listVersions(proposal, all).map((version) => ({ plan: version, result: 'rejected' }));
-      return getDryRunRefusal(proposal) === undefined ? [] : [{ plan, result: 'refused' }];
+      // A later plan may have removed what refused this one.
+      const isOutdated = all.some(({ status, createdAt }) => status === 'executed' && createdAt > proposal.createdAt);
+      return getDryRunRefusal(proposal) === undefined || isOutdated ? [] : [{ plan, result: 'refused' }];
     });
 }
 

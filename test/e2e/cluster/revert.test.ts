@@ -51,7 +51,6 @@ afterAll(() => stopControlPlane(plane));
 
 const now = () => toInstant(Date.now());
 const wait = (what: string, check: () => Promise<boolean>) => pollUntil(what, check, { timeoutMs: 90_000 });
-const getApiVersion = (kind: Kind) => [kinds[kind].group, kinds[kind].version].filter(Boolean).join('/');
 const toPath = ({ kind, namespace, name }: ObjectRef) => getApiPath(Kind.parse(kind), namespace, name);
 
 async function send(method: 'POST' | 'PATCH' | 'DELETE', ref: ObjectRef, body?: Fields): Promise<void> {

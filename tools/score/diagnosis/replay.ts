@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { SignalItem, SignalType } from '../../../src/contracts/diagnosis/signals.ts';
 import { selectNamespace } from '../../../src/contracts/kubernetes/any-kind.ts';
+import type { Kind } from '../../../src/contracts/kubernetes/core.ts';
 import { type KubeObject, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { SignalSource } from '../../../src/core/platform/ports/evidence-sources.ts';

@@ -14,6 +14,7 @@ import type { Hypothesis, SourceResult } from '../hypothesis.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { analyzeCluster } from '../sources/cluster.ts';
 import { analyzeDeletedPods } from '../sources/deleted-pods.ts';
+import { analyzeObstacles } from '../sources/obstacles.ts';
 import { observeAws } from './aws.ts';
 import { buildClusterComponent } from './cluster.ts';
 import type { Component } from './component.ts';
@@ -37,7 +38,7 @@ export interface Graph {
   awsResources: readonly Target[];
   /** If the alerts are about AWS resources themselves: those resources, and what their alarms say about the start of the failure. */
   alarmed: { resources: readonly Target[]; onset: AlertOnset } | undefined;
-  /** The results of deleted pods and of probes, which say themselves where the fault is. */
+  /** The results of deleted pods, refused plans and probes, which say themselves where the fault is. */
   otherResults: readonly Hypothesis[];
   starting: readonly StartingWorkload[];
   evidenceGaps: readonly EvidenceGap[];
@@ -75,6 +76,7 @@ function createGraph(record: ClusterStateRecord, scope: Scope): Graph {
   }
   const others: (SourceResult | undefined)[] = [
     inCluster && analyzeDeletedPods(record, cluster, inCluster),
+    inCluster && analyzeObstacles(cluster),
     probes && !notExamined ? { hypotheses: probes.issues, evidenceGaps: probes.gaps } : undefined,
   ];
   const workloads = inCluster?.workloads ?? [];

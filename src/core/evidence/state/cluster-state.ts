@@ -176,6 +176,7 @@ export function createClusterState(
     addressChecks: record.addressChecks,
     databases: record.databases,
     commits: record.commits,
+    refusedWrites: record.refusedWrites,
     listInterruptedReads: () =>
       record.reads.flatMap(({ query, result }) =>
         query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)

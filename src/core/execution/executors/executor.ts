@@ -4,6 +4,7 @@ import type { executorPorts } from '../../../contracts/deployment/wiring.ts';
 import type { DryRunMethod } from '../../../contracts/remediation/dry-run.ts';
 import type { Confirmation, OperationRecord, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, StepOutput } from '../../../contracts/remediation/step.ts';
+import { findFailedWebhook } from '../../evidence/cluster/admission/refused-writes.ts';
 import type { Attribution } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 
@@ -103,3 +104,7 @@ export interface Executor<S extends PlanStep> {
 
 /** Whether an error leaves the result of a call unknown, as opposed to rejecting it. */
 export const isResultUnknown = ({ code }: MendgateError): boolean => errorCodes[code].retryable || code === 'Internal';
+
+/** Whether a write has certainly not been made. The API server answers with status 500 if it cannot call a webhook. */
+export const isRejection = (error: MendgateError): boolean =>
+  !isResultUnknown(error) || findFailedWebhook(error.message) !== undefined;

@@ -23,6 +23,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { loadRefusedWrites } from './refused-writes.ts';
 import { storeState } from './shared-read.ts';
 
 type EvidencePorts = Pick<
@@ -35,8 +36,8 @@ const maxWorkloads = 2;
 
 /**
  * Adds to a read, which other incidents may share, what follows from this incident's alerts: the stored logs of the
- * deleted pods that they name, the lines that an alarm has counted, a closer look at their path, and the commits in
- * the releases of their workloads.
+ * deleted pods that they name, the lines that an alarm has counted, a closer look at their path, the commits in the
+ * releases of their workloads, and the errors of the plans that were refused.
  *
  * @returns The same state if there is nothing to add.
  */
@@ -74,16 +75,16 @@ export async function addIncidentEvidence(
     ? shared
     : await addCountedLines(meterAws(ports, incident), shared, incident, alerts);
   const path = findRequestPath(shared, { alerts });
-  if (path === undefined && pods.length === 0 && repositories.length === 0 && counted === shared) return state;
+  const refusedWrites = await loadRefusedWrites(store, incident);
+  const own = refusedWrites.length === 0 ? counted : { ...counted, refusedWrites };
+  if (path === undefined && pods.length === 0 && repositories.length === 0 && own === shared) return state;
   const reader = await ports.clusters.open(source, 'reader', { session });
   const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
   const context = { ports, repositories, reader, state: getClusterState(shared), cluster: source, project };
   const released = repositories.length > 0 ? listSuspectWorkloads(shared, alerts) : [];
   const reading = { cluster: { ...reader, evidenceSources }, settings };
   const [withLogs, ...ranges] = await Promise.all([
-    addAlertingPodLogs(reading, counted, pods).then((record) =>
-      path ? addPathEvidence(reading, record, path) : record,
-    ),
+    addAlertingPodLogs(reading, own, pods).then((record) => (path ? addPathEvidence(reading, record, path) : record)),
     ...released.map((workload) => listCommitRanges(context, workload)),
   ]);
   const commits = ranges.flat();

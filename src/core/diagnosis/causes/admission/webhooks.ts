@@ -4,6 +4,7 @@ import { type AdmissionWebhook, WebhookConfiguration } from '../../../../contrac
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { listKnown } from '../../../actions/edit.ts';
+import { listBlockedWrites } from '../../../evidence/cluster/admission/refused-writes.ts';
 import {
   analyzeRejection,
   listRejectedWorkloads,
@@ -106,7 +107,9 @@ export const webhookUnreachable = defineCause({
       );
       const service = webhook.clientConfig?.service;
       const backend = service === undefined ? undefined : checkBackend(cluster, service);
-      if (rejected.length === 0 && backend?.failure === undefined) continue;
+      const blocked = listBlockedWrites(cluster, webhook.name).slice(-1);
+      const errors = [...rejected.map(({ rejection }) => rejection), ...blocked];
+      if (errors.length === 0 && backend?.failure === undefined) continue;
       const needed = rejected
         .map(({ view }) => view)
         .find(
@@ -122,7 +125,7 @@ export const webhookUnreachable = defineCause({
           : `Service ${service.namespace}/${service.name}`;
       return createFinding({
         view: candidate,
-        confidence: rejected.length > 0 ? 'confirmed' : 'likely',
+        confidence: errors.length > 0 ? 'confirmed' : 'likely',
         evidence: [
           {
             from: citeObject(candidate),
@@ -135,10 +138,14 @@ export const webhookUnreachable = defineCause({
               from: citeObject(view),
               message: `pod creation failed: ${message.slice(0, 300)}`,
             })),
+          ...blocked.map(({ plan, message }) => ({
+            from: { label: `plan "${plan}"` },
+            message: message.slice(0, 400),
+          })),
         ],
         facts: { webhook: webhook.name },
         recommendations: [
-          ...(rejected.some(({ rejection: { error } }) => tlsError.test(error.detail))
+          ...(errors.some(({ message }) => tlsError.test(message))
             ? [
                 {
                   id: 'secret.rotate',

@@ -21,7 +21,7 @@ export interface PodRejection {
 const graceSeconds = 20;
 const transientRejection = /serviceaccount "default"|No API token|status unknown for quota|failed calling webhook/i;
 /** The maximum controller backoff (1000 s) plus a margin. Without a newer event, retries have succeeded or stopped. */
-const recentSeconds = 1200;
+export const recentSeconds = 1200;
 
 /** Finds the error that currently prevents a workload from creating pods. Cached per view. */
 export const findPodRejection = memoizeByState(

@@ -21,7 +21,7 @@ import {
   type DryRunContext,
   type ExecutionContext,
   type Executor,
-  isResultUnknown,
+  isRejection,
   type StepDryRun,
   type StepResult,
 } from '../executor.ts';
@@ -109,7 +109,7 @@ async function checkPreviousTemplate(
     return [];
   } catch (thrown) {
     const error = toMendgateError(thrown);
-    if (isResultUnknown(error)) throw error;
+    if (!isRejection(error)) throw error;
     return [`the current template is not admitted, so no pod could be created after a rollback: ${error.message}`];
   }
 }
