@@ -6,9 +6,6 @@ import type { V1ClusterRole, V1Deployment } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
-import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
-import type { ListResponse } from '../../../src/contracts/api/common.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { loadClusters } from '../../../src/runtime/local/cluster-file.ts';
 import {
   type ControlPlane,
@@ -28,7 +25,6 @@ import {
   containerName,
   faults,
   healthyDeployment,
-  simulatorAnnotationPrefix,
 } from '../../support/cluster/faults.ts';
 import {
   buildAlertPayload,
@@ -38,13 +34,9 @@ import {
   patchDeployment,
   waitForSymptom,
 } from '../../support/cluster/helpers.ts';
+import { type ClusterServer, startClusterServer, withUserActions } from '../../support/cluster/server.ts';
 import { writeFastConfig } from '../../support/process/fast-config.ts';
-import {
-  createDataPath,
-  launcher,
-  type ServerProcess,
-  startServerProcess,
-} from '../../support/process/server-process.ts';
+import { createDataPath, launcher, startServerProcess } from '../../support/process/server-process.ts';
 
 /** Injected faults with their expected cause, actions and result. */
 const cases: {
@@ -106,71 +98,16 @@ const getAppContainer = (deployment: V1Deployment) =>
 
 let controlPlane: ControlPlane;
 let admin: KubeClient;
-let server: ServerProcess;
+let server: ClusterServer;
 beforeAll(async () => {
   controlPlane = await startControlPlane({ nodes: 3 });
   admin = createKubeClient(controlPlane.kubeconfigs.admin);
-  // Hide the simulator's annotations, which would reveal the injected fault.
-  const configDir = writeFastConfig({
-    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
-  });
-  server = await startServerProcess(createDataPath(), [
-    '--kubeconfig',
-    controlPlane.kubeconfigs.mendgate,
-    '--context',
-    'reader',
-    '--dry-run-context',
-    'dry-run',
-    '--executor-context',
-    'executor',
-    '--cluster',
-    'prod',
-    '--default-config',
-    configDir,
-  ]);
+  server = await startClusterServer(controlPlane);
 });
 afterAll(async () => {
   await server?.kill('SIGTERM');
   if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
 });
-
-const findIncident = async (namespace: string): Promise<Incident | undefined> =>
-  (await server.get<ListResponse<Incident>>('/api/v1/incidents?limit=100')).items.find(
-    (resource) => resource.namespace === namespace,
-  );
-const waitForApprovalRequest = async (namespace: string): Promise<ApprovalDetails> => {
-  const found = await pollUntil(
-    `an approval request in ${namespace}`,
-    async () =>
-      (await server.get<ListResponse<ApprovalDetails>>('/api/v1/approvals')).items.find(
-        (approvalRequest) => approvalRequest.plan.target.namespace === namespace,
-      ),
-    { timeoutMs: 120_000 },
-  ).catch(async (error: unknown) => {
-    throw new Error(
-      `${error instanceof Error ? error.message : error}: ${JSON.stringify(await findIncident(namespace))}\n${server.output()}`,
-    );
-  });
-  if (!found) throw new Error('No approval request');
-  return found;
-};
-const approve = async (approvalRequest: ApprovalDetails) =>
-  server.send('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, {
-    verdict: 'approved',
-    planHash: approvalRequest.planHash,
-  });
-const waitForIncidentEnd = async (namespace: string, within = 120_000): Promise<Incident> => {
-  const ended = await pollUntil(
-    `the incident in ${namespace} to end`,
-    async () => {
-      const incident = await findIncident(namespace);
-      return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
-    },
-    { timeoutMs: within },
-  );
-  if (!ended) throw new Error('The incident did not end');
-  return ended;
-};
 
 describe('end to end on a real control plane', () => {
   test.for(cases)(
@@ -180,8 +117,8 @@ describe('end to end on a real control plane', () => {
       await deployWithFault(admin, namespace, fault, 'cart');
       expect(await server.sendAlert(buildAlertPayload(namespace, 'cart'))).toBe(202);
 
-      const approvalRequest = await waitForApprovalRequest(namespace);
-      const incident = await findIncident(namespace);
+      const approvalRequest = await server.waitForRequest(namespace);
+      const incident = await server.findIncident(namespace);
       expect(incident?.diagnosis?.findings[0]).toMatchObject({
         object: { kind: 'Deployment', namespace, name: 'cart' },
         cause: { id: cause },
@@ -191,8 +128,8 @@ describe('end to end on a real control plane', () => {
       // The Kubernetes audit log must show no writes before approval.
       expect(filterPersistedWrites(readAudit(controlPlane.dir), namespace)).toEqual([]);
 
-      expect(await approve(approvalRequest)).toMatchObject({ status: 200, body: { status: 'approved' } });
-      const ended = await waitForIncidentEnd(namespace);
+      expect(await server.approve(approvalRequest)).toMatchObject({ status: 200, body: { status: 'approved' } });
+      const ended = await server.waitForEnd(namespace);
       expect(ended, server.output()).toMatchObject({ status: 'recovered' });
       const deployment = await createWorkloadClient(admin, namespace).deployment('cart');
       expect(getFixedValue(deployment)).toEqual(expected);
@@ -212,9 +149,9 @@ describe('end to end on a real control plane', () => {
       { op: 'replace', path: '/spec/template/metadata/annotations/fault.sim~1needs-memory', value: '900Mi' },
     ]);
     expect(await server.sendAlert(buildAlertPayload(namespace, 'search'))).toBe(202);
-    expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
+    expect(await server.approve(await server.waitForRequest(namespace))).toMatchObject({ status: 200 });
     // The restored 256Mi stays, and the next plan doubles it.
-    expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
+    expect(await server.approve(await server.waitForRequest(namespace))).toMatchObject({ status: 200 });
     const kube = createWorkloadClient(admin, namespace);
     await pollUntil(
       'the plan has run',
@@ -226,7 +163,7 @@ describe('end to end on a real control plane', () => {
       { op: 'add', path: '/spec/minReadySeconds', value: 1 },
       { op: 'add', path: '/metadata/labels', value: { team: 'search' } },
     ]);
-    const retry = await waitForApprovalRequest(namespace);
+    const retry = await server.waitForRequest(namespace);
     expect(retry.plan.title, server.output()).toContain('1Gi');
     const after = await kube.deployment('search');
     expect(getAppContainer(after)?.resources?.limits?.memory).toBe('256Mi');
@@ -257,15 +194,15 @@ describe('end to end on a real control plane', () => {
     await kube.create(deployments, brokenDeployment('cart', fault));
     await submit();
     for (const memoryLimit of ['128Mi', '256Mi']) {
-      const request = await waitForApprovalRequest(namespace);
+      const request = await server.waitForRequest(namespace);
       expect(request.plan.action.params).toMatchObject({ memoryLimit });
-      await approve(request);
+      await server.approve(request);
     }
-    expect(await waitForIncidentEnd(namespace)).toMatchObject({ status: 'recovered' });
+    expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
 
     await patchDeployment(admin, namespace, 'cart', fault.inject);
     await submit();
-    const { plan } = await waitForApprovalRequest(namespace);
+    const { plan } = await server.waitForRequest(namespace);
     expect(plan.action.params).toMatchObject({ memoryLimit: '256Mi' });
     expect(plan.basis).toContain('recovered 1 of 1 time here, where other values failed 1 time;');
   });
@@ -288,7 +225,7 @@ describe('end to end on a real control plane', () => {
     await pollUntil('the narrower role', isDenied, { timeoutMs: 60_000 });
 
     await server.sendAlert(buildAlertPayload(namespace, 'cart'));
-    const { plan } = await waitForApprovalRequest(namespace);
+    const { plan } = await server.waitForRequest(namespace);
     expect(plan.warnings).toMatchObject([{ rule: 'unread-objects', message: expect.stringContaining(denied) }]);
   });
 
@@ -361,12 +298,9 @@ test('`clusters connect` grants enough for a fix in the chosen namespace, and no
   vi.stubEnv('KUBERNETES_SERVICE_PORT', new URL(cluster.server).port);
   onTestFinished(() => void vi.unstubAllEnvs());
   await server.kill('SIGTERM');
-  server = await startServerProcess(data, [
-    '--clusters',
-    join(data, 'own.yaml'),
-    '--default-config',
-    writeFastConfig(),
-  ]);
+  server = withUserActions(
+    await startServerProcess(data, ['--clusters', join(data, 'own.yaml'), '--default-config', writeFastConfig()]),
+  );
   const check = async (id: string, body: object) =>
     (await server.send('POST', `/api/v1/clusters/${id}/test`, body)).body;
   expect(await check('own', { namespace })).toMatchObject({ ok: true });
@@ -374,6 +308,6 @@ test('`clusters connect` grants enough for a fix in the chosen namespace, and no
   expect(await check('prod', { namespace: 'kube-system' })).toMatchObject({ checks: Array(3).fill({ ok: false }) });
 
   await server.sendAlert(buildAlertPayload(namespace, 'cart'));
-  await approve(await waitForApprovalRequest(namespace));
-  expect(await waitForIncidentEnd(namespace), server.output()).toMatchObject({ cluster: 'prod', status: 'recovered' });
+  await server.approve(await server.waitForRequest(namespace));
+  expect(await server.waitForEnd(namespace), server.output()).toMatchObject({ cluster: 'prod', status: 'recovered' });
 });

@@ -150,4 +150,16 @@ describe('an admission webhook', () => {
       ['webhook.unreachable', 'secret.rotate'],
     ]);
   });
+
+  test.each([
+    ['names the webhook', 60, [webhook()], ['webhook.unreachable']],
+    ['says nothing once it is old', 3600, [webhook()], []],
+    ['says nothing once the webhook fails open', 60, [webhook({ failurePolicy: 'Ignore' })], []],
+  ])('that has refused a plan: the error %s', (_name, age, objects, causes) => {
+    const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+    const record = clusterRecord([...objects, ...deployment('cart', [{ number: 1, template: template('cart') }])]);
+    const refusedWrites = [{ at: ago(age), plan: 'Roll cart back', message: errorMessage, affected: [cart] }];
+    const { findings } = diagnose({ ...record, refusedWrites }, { alerts: [{ resource: cart }] });
+    expect(findings.map(({ cause }) => cause.id).filter((id) => id.startsWith('webhook.'))).toEqual(causes);
+  });
 });
