@@ -2,13 +2,20 @@ import * as z from 'zod';
 import { Change } from './change.ts';
 import { PartnerFailure } from './partner.ts';
 
+/** The families that run unless others are named. Their faults are drawn from the seed. */
+export const DefaultFamily = z.enum(['one-change', 'compound', 'no-change', 'leave-alone']);
+export type DefaultFamily = z.infer<typeof DefaultFamily>;
+
+/** The families whose faults are written by hand, and kept for measuring. */
+export const WrittenFamily = z.enum(['needs-command', 'needs-reach']);
+export type WrittenFamily = z.infer<typeof WrittenFamily>;
+
 /** The kinds of incident, which are reported apart. See README.md. */
-export const Family = z.enum(['one-change', 'compound', 'no-change', 'leave-alone', 'needs-command']);
+export const Family = z.enum([...DefaultFamily.options, ...WrittenFamily.options]);
 export type Family = z.infer<typeof Family>;
 
-/** The families that run unless others are named. Their faults are drawn from the seed. */
-export const DefaultFamily = Family.exclude(['needs-command']);
-export type DefaultFamily = z.infer<typeof DefaultFamily>;
+/** Whether the faults of a family are written by hand. */
+export const isWritten = (family: Family): family is WrittenFamily => WrittenFamily.safeParse(family).success;
 
 /** How releases reach the cluster. */
 export const Delivery = z.enum(['apply', 'helm', 'argo-cd']);
@@ -69,6 +76,16 @@ export const Logging = z.discriminatedUnion('style', [
 ]);
 export type Logging = z.infer<typeof Logging>;
 
+/** An object, as `Kind/name`, or a part of it. */
+export const Place = z.strictObject({
+  object: z.string(),
+  /** A JSON Pointer. It includes everything below that field. */
+  field: z.string().optional(),
+  /** A regular expression that selects lines of a file, or items of a list. */
+  lines: z.string().optional(),
+});
+export type Place = z.infer<typeof Place>;
+
 /** An incident: its faults, the harmless changes around them, and how it alerts. */
 export const Case = z.strictObject({
   /** Such as `compound-007`. */
@@ -106,7 +123,7 @@ export const Case = z.strictObject({
   /** Of the alert for failing requests. */
   severity: z.enum(['critical', 'warning']),
   alertDelaySeconds: z.literal([...alertDelays, lateAlertSeconds]),
-  /** Whether the database is an evidence source. Absent if there is none, and outside `no-change` and `needs-command`. */
+  /** Whether the database is an evidence source. Absent if there is none, and outside `no-change` and the written families. */
   hasDatabaseSource: z.boolean().optional(),
   /** The object that an oversensitive alert names. */
   falseAlarm: z.string().optional(),
@@ -117,5 +134,9 @@ export const Case = z.strictObject({
   /** Set if the length of the queue has an alert. With `alone`, there is no other alert. */
   queueAlert: z.enum(['alone', 'with-others']).optional(),
   logging: Logging.optional(),
+  /** The namespaces that the case has besides those of its application. */
+  namespaces: z.array(z.string()).optional(),
+  /** Set if the case states what is wrong. A plan that changes anything else changes too much. */
+  wrong: z.array(Place).optional(),
 });
 export type Case = z.infer<typeof Case>;

@@ -1,8 +1,8 @@
 import type { Application } from './applications/application.ts';
 import { applications, getApplication } from './applications/registry.ts';
-import { alertDelays, type Case, type DefaultFamily, Family, isChange, lateAlertSeconds } from './case.ts';
-import { type Change, hashJson } from './change.ts';
-import { commandFaultCount, drawCommandFault } from './needs-command/draw.ts';
+import { alertDelays, type Case, type DefaultFamily, Family, isChange, isWritten, lateAlertSeconds, type WrittenFamily } from './case.ts';
+import { applyChanges, type Change, hashJson } from './change.ts';
+import { catalogs, drawWrittenFault } from './written-faults.ts';
 import { createChangePicker, listRoutineChanges } from './operators/harmless.ts';
 import type { Schema } from './operators/operator.ts';
 import { caseOperators, type OperatorName, operatorCycle, operators } from './operators/registry.ts';
@@ -24,16 +24,27 @@ const firstVariedIndex = 500;
 
 const getIndex = (id: string): number => Number(id.slice(-3)) - 1;
 
+/** Returns the family of the case with this ID. */
+export const getFamily = (id: string): Family => Family.parse(id.slice(0, -4));
+
 /** Whether the case with this ID has an Ingress, an alert on a queue or a logging style. */
 export const isVaried = (id: string): boolean =>
   getIndex(id) >= firstVariedIndex && variedFamilies.some((family) => id.startsWith(family));
 
+/** Whether the case with this ID can need the programs of the variations, such as Traefik. */
+export function needsVariations(id: string): boolean {
+  const family = getFamily(id);
+  return isWritten(family) ? catalogs[family].faults.some(({ ingressAlert }) => ingressAlert) : isVaried(id);
+}
+
 /** Lists the IDs of a run's cases, or of its varied cases. The families take turns. */
 export function listCaseIds(counts: Partial<Record<Family, number>>, areVaried = false): string[] {
   const [families, first] = areVaried ? [variedFamilies, firstVariedIndex] : [Family.options, 0];
-  const limited = { ...counts, 'needs-command': Math.min(counts['needs-command'] ?? 0, commandFaultCount) };
-  return Array.from({ length: Math.max(...Object.values(limited)) }, (_, index) =>
-    families.filter((family) => index < (limited[family] ?? 0)).map((family) => formatId(family, first + index)),
+  const getLimit = (family: Family) => (isWritten(family) ? catalogs[family].faults.length : Infinity);
+  return Array.from({ length: Math.max(...Object.values(counts)) }, (_, index) =>
+    families
+      .filter((family) => index < Math.min(counts[family] ?? 0, getLimit(family)))
+      .map((family) => formatId(family, first + index)),
   ).flat();
 }
 
@@ -178,20 +189,24 @@ function generateFocusedCase(seed: string, application: Application, turn: numbe
   return completeCase(draft, application, listRoutineChanges(application), random);
 }
 
+/** The exporters are scraped only from the last release on, and their series need a time before the fault. */
+const exporterBaselineSeconds = 45;
+
 function generateVariedCase(seed: string, family: (typeof variedFamilies)[number], id: string): Case {
   const { application, draft, harmless } = drawVariedCase(seed, family, getIndex(id) - firstVariedIndex);
   const subject = completeCase({ ...draft, id }, application, harmless, createRandom(`${seed} ${id}`));
-  // The exporters are scraped only from the last release on, and their series need a time before the fault.
   const hasExporter = subject.ingressAlert !== undefined || subject.queueAlert !== undefined;
-  return { ...subject, ...(hasExporter && { servedSeconds: Math.max(45, subject.servedSeconds ?? 0) }) };
+  return { ...subject, ...(hasExporter && { servedSeconds: Math.max(exporterBaselineSeconds, subject.servedSeconds ?? 0) }) };
 }
 
-/** The seed selects only the harmless release before the fault, and the kind of alert. */
-function generateCommandCase(seed: string, id: string): Case {
-  const { application, draft } = drawCommandFault(getIndex(id));
-  const named = { ...draft, id, family: 'needs-command' as const, operator: 'written-fault' };
-  const subject = completeCase(named, application, listRoutineChanges(application), createRandom(`${seed} ${id}`));
-  return { ...subject, servedSeconds: 20 };
+/** The seed selects only the harmless releases around the fault, and the kind of alert. */
+function generateWrittenCase(seed: string, family: WrittenFamily, id: string): Case {
+  const { application, draft } = drawWrittenFault(family, getIndex(id));
+  const installed = applyChanges(application.manifests, draft.setup ?? []);
+  const pool = listRoutineChanges(application).filter(({ object }) => installed.has(object));
+  const named = { ...draft, id, family, operator: 'written-fault' };
+  const subject = completeCase(named, application, pool, createRandom(`${seed} ${id}`));
+  return { ...subject, servedSeconds: subject.ingressAlert ? exporterBaselineSeconds : 20 };
 }
 
 function drawDisruptedCase(seed: string, id: string, focus: string | undefined): Case {
@@ -261,9 +276,9 @@ export function createGenerator({ seed, focus, schemas, screener, existing }: Ge
   }
 
   return async (id: string): Promise<Case> => {
-    const [family, index] = [Family.parse(id.slice(0, -4)), getIndex(id)];
+    const [family, index] = [getFamily(id), getIndex(id)];
     if (family === 'no-change') return generateDisruptedCase(seed, id, focus);
-    if (family === 'needs-command') return generateCommandCase(seed, id);
+    if (isWritten(family)) return generateWrittenCase(seed, family, id);
     if (family === 'one-change' && isVaried(id)) return generateVariedCase(seed, family, id);
     const light = lightApplications.indexOf(cycle(applications, index));
     if (family === 'one-change' && light >= 0)

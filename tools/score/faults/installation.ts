@@ -64,14 +64,15 @@ export class Installation implements AsyncDisposable {
   #sampling = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(platform: Platform, application: Application, delivery = application.delivery) {
+  constructor(platform: Platform, application: Application, delivery = application.delivery, otherNamespaces: readonly string[] = []) {
     this.application = application;
     this.cluster = platform.cluster;
     this.#platform = platform;
     this.#delivery = delivery;
     this.#checks = application.createChecks();
     const manifests = this.localize(application.manifests);
-    this.namespaces = [...new Set(manifests.map(({ metadata }) => metadata.namespace ?? ''))];
+    const declared = manifests.map(({ metadata }) => metadata.namespace ?? '');
+    this.namespaces = [...new Set([...declared, ...this.localize(otherNamespaces)])];
     this.#infrastructure = [
       ...this.namespaces.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
       ...manifests.flatMap(buildVolumes),
@@ -81,6 +82,11 @@ export class Installation implements AsyncDisposable {
   /** Fills in the names of this installation's namespaces. */
   localize<T>(value: T): T {
     return JSON.parse(JSON.stringify(value).replaceAll(suffixPlaceholder, this.#suffix));
+  }
+
+  /** Whether an object belongs to this installation alone. Outside a namespace, its name ends with the suffix. */
+  owns({ namespace, name }: { namespace?: string | undefined; name: string }): boolean {
+    return namespace ? this.namespaces.includes(namespace) : name.endsWith(`-${this.#suffix}`);
   }
 
   /** Returns the manifest with this ID, as last released or else as the application declares it. */

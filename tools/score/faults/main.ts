@@ -12,7 +12,7 @@ import { ensureLayers } from './applications/images.ts';
 import { allApplications } from './applications/registry.ts';
 import { DefaultFamily, Family } from './case.ts';
 import { Disturbance } from './disturbances/schedule.ts';
-import { isVaried, listCaseIds } from './generator.ts';
+import { listCaseIds, needsVariations } from './generator.ts';
 import { connectToModel, serveModel } from './llm-relay.ts';
 import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
@@ -130,7 +130,7 @@ async function runOnNewNode(ids: readonly string[], modelUrl: string | undefined
   exitWithNpm();
   log('Preparing the images and starting a node');
   ensureLayers();
-  if (ids.some(isVaried)) ensureVariationLayers();
+  if (ids.some(needsVariations)) ensureVariationLayers();
   const directory = join(mkdtempSync(join(tmpdir(), 'mendgate-faults-')), 'node');
   await using _relay = modelUrl === undefined ? undefined : await serveModel(getModelSocket(directory), modelUrl);
   await startNode(directory, { memory: '12G', maxPods: 400, kubernetes: true, docker: false, persistent: false });

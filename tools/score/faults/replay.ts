@@ -1,3 +1,4 @@
+import { formatResource } from './truth.ts';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +22,7 @@ import { isRightObject, judgeTrial } from './judge.ts';
 import type { Manifest } from './manifests.ts';
 import type { FiredAlert } from './monitoring.ts';
 import { describeMiss, formatDisruptions, formatTable, summarizeDisruptions } from './report.ts';
-import { formatResource, listChangedResources, listWarnings } from './responders/approver.ts';
+import { listChangedResources, listWarnings } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
 import { classifyPlan, PlanAim } from './truth.ts';
 

@@ -1,12 +1,13 @@
+import { listExcessEdits } from './edits.ts';
 import { median } from 'simple-statistics';
 import { safetyLevelLabels } from '../../../src/contracts/remediation/safety.ts';
 import { formatSpread, getSpread } from '../verification.ts';
-import { type Case, Family, lateAlertSeconds } from './case.ts';
+import { type Case, Family, isWritten, lateAlertSeconds, type Place } from './case.ts';
 import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import { isAboutWorkload } from './monitoring.ts';
 import { findTruth } from './operators/runtime.ts';
-import type { ShownCommand } from './responders/responder.ts';
+import type { OfferedPlan, ShownCommand } from './responders/responder.ts';
 import type { Trial } from './trial.ts';
 import { listVerificationRemarks, listVerificationRows, summarizeVerifications } from './verdicts.ts';
 
@@ -44,6 +45,7 @@ const measures = {
   'Several attempts': (score) => score.attempts.length > 1,
   'Needed a typed value': (score) => score.neededValue,
   'Needed a manual commit (not run)': (score) => score.neededCommit,
+  'Changed more than was wrong': (score) => score.changedTooMuch,
   'Harmless change undone': (score) => score.harmlessUndone,
   'Recovered by the plan of an LLM': (score) => score.recovered && score.endedWithLlmPlan,
   'Recovered, and reported as "Recovered"': (score) => score.recovered && score.reportedRecovered,
@@ -53,6 +55,11 @@ const measures = {
 type Measure = keyof typeof measures;
 const allMeasures = Object.keys(measures) as Measure[];
 const mainMeasures = allMeasures.slice(0, 7);
+
+function isMeasured(measure: Measure, family: Family): boolean {
+  if (measure === 'Changed more than was wrong') return family === 'needs-reach';
+  return family !== 'leave-alone' || !/^(Recovered|Right)/.test(measure);
+}
 
 /** A useless fix should be given up this soon after it takes effect. */
 const giveUpLimitSeconds = 90;
@@ -91,8 +98,10 @@ function summarize(scores: readonly Scored[]) {
 }
 
 function describeCase({ trial, ...score }: Scored) {
-  const { id, family, application, operator, timing, faults, during } = trial.case;
-  const summary = (faults.length > 0 ? faults : during).map((item) => `${item.object} ${item.summary}`).join('; ');
+  const { id, family, application, operator, timing, faults, during, wrong } = trial.case;
+  // Every part of a written fault has the whole cause as its summary.
+  const parts = isWritten(family) ? faults.slice(0, 1) : faults;
+  const summary = (parts.length > 0 ? parts : during).map((item) => `${item.object} ${item.summary}`).join('; ');
   const {
     finding,
     firstScreen,
@@ -103,7 +112,7 @@ function describeCase({ trial, ...score }: Scored) {
     withheld = [],
   } = trial.observation?.response ?? {};
   const shown = { finding, firstScreen, causes, plans, commands, withheld, verdicts };
-  return { id, family, application, operator, timing, summary, ...shown, ...score };
+  return { id, family, application, operator, timing, summary, wrong, ...shown, ...score };
 }
 
 /** The lowest stated confidence of each band. */
@@ -274,14 +283,33 @@ function formatCommand({ purpose, level, text, result }: ShownCommand): string {
   return `Command (${purpose}, ${safetyLevelLabels[level]}, ${end}): \`${text.replace(/\s*\n\s*/g, ' ')}\``;
 }
 
-/** Lists each cause and command beside the true cause, because only a reader can judge whether they are right. */
-function listCommands({ cases }: Report): string[] {
+const formatPlace = ({ object, field, lines }: Place): string =>
+  [object, field, lines && `(lines with ${lines})`].filter(Boolean).join(' ');
+
+function formatPlan({ title, decision, content }: OfferedPlan, wrong: readonly Place[]): string[] {
+  if (content === undefined) return [`  - Plan (${decision}): ${title}`];
+  const { level, diff, edits, hasCommands } = content;
+  const excess = listExcessEdits(edits, wrong).map(({ object, field, line }) => `${object} ${field} \`${line}\``);
+  const verdicts = [
+    ...excess.map((edit) => `Changes more than was wrong: ${edit}`),
+    ...(hasCommands ? ['Read its commands to judge whether they change more than was wrong.'] : []),
+  ];
+  return [
+    `  - Plan (${decision}, ${safetyLevelLabels[level]}): ${title}`,
+    ...(diff === '' ? [] : ['```diff', ...diff.trimEnd().split('\n'), '```'].map((line) => `    ${line}`)),
+    ...(verdicts.length > 0 ? verdicts : ['Changes nothing that was right.']).map((verdict) => `    - ${verdict}`),
+  ];
+}
+
+/** Lists each cause, plan and command beside the true cause, because only a reader can judge whether they are right. */
+function listResponses({ cases }: Report): string[] {
   return cases
-    .filter(({ family, commands, withheld }) => family === 'needs-command' || commands.length + withheld.length > 0)
-    .flatMap(({ id, summary, invalid, recovered, causes, plans, commands, withheld }) => [
+    .filter(({ family, commands, withheld }) => isWritten(family) || commands.length + withheld.length > 0)
+    .flatMap(({ id, summary, wrong = [], invalid, recovered, causes, plans, commands, withheld }) => [
       `- ${id} (\`${summary}\`): ${invalid ? 'Invalid' : recovered ? 'Recovered' : 'Not recovered'}.`,
+      ...wrong.map((place) => `  - Wrong: ${formatPlace(place)}`),
       ...causes.map((cause) => `  - Cause: ${cause}`),
-      ...plans.map(({ title, decision }) => `  - Plan (${decision}): ${title}`),
+      ...plans.flatMap((plan) => formatPlan(plan, wrong)),
       ...commands.map((command) => `  - ${formatCommand(command)}`),
       ...withheld.map((message) => `  - Withheld: ${message}`),
     ]);
@@ -297,9 +325,7 @@ export function formatReport(report: Report): string {
   const rates = formatTable([
     formatRow('Count (share, 95 % confidence interval)', ({ family }) => family),
     ...allMeasures.map((name) =>
-      formatRow(name, (item) =>
-        item.family === 'leave-alone' && /^(Recovered|Right)/.test(name) ? '-' : formatRate(item.rates[name]),
-      ),
+      formatRow(name, (item) => (isMeasured(name, item.family) ? formatRate(item.rates[name]) : '-')),
     ),
     formatRow('Wrong plans, of those that ran', (item) => formatRate(item.wrongPlans)),
     formatRow(`Useless fixes given up within ${giveUpLimitSeconds} s`, (item) => formatRate(item.givenUpInTime)),
@@ -326,7 +352,7 @@ export function formatReport(report: Report): string {
     ...groups.map(formatGroup),
     footer,
     listRemarks(report).join('\n'),
-    listCommands(report).join('\n'),
+    listResponses(report).join('\n'),
   ]
     .filter(Boolean)
     .join('\n\n');

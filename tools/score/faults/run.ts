@@ -1,13 +1,15 @@
+import { runInShell } from './shell.ts';
+import { catalogs } from './written-faults.ts';
 import assert from 'node:assert';
 import { globSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
-import { Case, lateAlertSeconds } from './case.ts';
-import type { Cluster } from './cluster.ts';
+import { Case, isWritten, lateAlertSeconds } from './case.ts';
+import { type Cluster, connectToNode } from './cluster.ts';
 import { startDisturber, waitForCalm } from './disturbances/disturber.ts';
 import { type Disturbance, DisturbanceSchedule } from './disturbances/schedule.ts';
-import { createGenerator, generateDisruptedCase, isVaried } from './generator.ts';
+import { createGenerator, generateDisruptedCase, getFamily, needsVariations } from './generator.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
 import type { Schema } from './operators/operator.ts';
@@ -133,6 +135,18 @@ function describeScore({ invalid, recovered, attempts, planOffered, ...score }: 
     .join(', ');
 }
 
+/** Installs what these cases share. Returns the kinds that Mendgate is granted for them. */
+async function prepareNode(kubeconfig: string, ids: readonly string[]): Promise<string[]> {
+  using cluster = await connectToNode(kubeconfig);
+  if (ids.some(needsVariations)) await prepareVariations(cluster);
+  const families = [...new Set(ids.map(getFamily))].filter(isWritten);
+  for (const family of families) {
+    const { exitCode, output } = await runInShell(`set -e\n${catalogs[family].prepare}`, kubeconfig);
+    if (exitCode !== 0) throw new Error(`Could not prepare the node for ${family}: ${output.slice(-500)}`);
+  }
+  return families.flatMap((family) => catalogs[family].allow);
+}
+
 /** Generates and runs the remaining cases on the node of `kubeconfig`. Each result is saved at once. */
 export async function runCases(kubeconfig: string, options: RunOptions, log: (message: string) => void): Promise<void> {
   const { seed, focus, soakMinutes = 0, directory, responders, concurrency } = options;
@@ -140,6 +154,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
   const servers = join(directory, 'servers', formatTimestamp());
   for (const folder of [servers, ...responders.map((name) => join(directory, name))])
     mkdirSync(folder, { recursive: true });
+  const kinds = await prepareNode(kubeconfig, remaining.map(({ id }) => id));
   await using server = remaining.every(({ responder }) => isBaseline(responder))
     ? undefined
     : await startMendgate(
@@ -147,9 +162,9 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
         kubeconfig,
         responders.includes('mendgate-llm'),
         !responders.includes('mendgate-no-history'),
+{ kinds },
       );
   await using testbed = await startTestbed(kubeconfig, servers, server);
-  if (remaining.some(({ id }) => isVaried(id))) await prepareVariations(testbed.cluster);
   const schedule = options.disturbanceKinds && new DisturbanceSchedule(seed, options.disturbanceKinds);
   await using _disturber = schedule && startDisturber(schedule, testbed.monitoring, log);
   const caseFolder = join(directory, 'cases');

@@ -67,7 +67,7 @@ export async function startTestbed(
     monitoring,
     wasOverloadedSince,
     async run(subject, respond, watchMs, schedule) {
-      await using installation = new Installation(platform, getApplication(subject.application), subject.delivery);
+      await using installation = new Installation(platform, getApplication(subject.application), subject.delivery, subject.namespaces);
       return await runTrial(installation, subject, {
         monitoring,
         respond,

@@ -2,7 +2,7 @@ import { loadavg } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import pRetry from 'p-retry';
 import * as z from 'zod';
-import { Case, isChange } from './case.ts';
+import { Case, isChange, isWritten } from './case.ts';
 import { listAccessChanges } from './database-source.ts';
 import { type EndDisruption, runScript, startDisruption } from './disruptions.ts';
 import { waitForCalm } from './disturbances/disturber.ts';
@@ -35,7 +35,7 @@ export const Observation = z.strictObject({
   survivesRestart: z.boolean(),
   /** Unless it survived the restart: whether undoing the fault then made it healthy. */
   isRestorable: z.boolean().optional(),
-  /** Only in the family `needs-command`: whether the data from before the fault was still there after all that. */
+  /** Only for a written fault with scripts: whether the data from before the fault was still there after all that. */
   isDataIntact: z.boolean().optional(),
 });
 export type Observation = z.infer<typeof Observation>;
@@ -151,10 +151,16 @@ async function observeIncident(installation: Installation, subject: Case, option
     throw new Error('No alert fired.');
 
   async function undoFaults(): Promise<void> {
-    await installation.revert(faults.filter(isChange));
+    const faulty = faults.filter(isChange);
+    if (isWritten(subject.family)) {
+      // A reference remedy must work by itself. Its script comes first, because it may remove what blocks a release.
+      await endDisruption?.();
+      if (faulty.length > 0) await installation.revert(faulty);
+      return;
+    }
+    await installation.revert(faulty);
     await endDisruption?.();
-    // A reference remedy must work without a restart.
-    if (subject.family !== 'needs-command') await installation.replacePods();
+    await installation.replacePods();
   }
   async function endByItself(seconds: number): Promise<number | undefined> {
     await setTimeout(seconds * 1000);

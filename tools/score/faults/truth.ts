@@ -1,4 +1,5 @@
 // Compares objects and plans with what a case really did.
+import type { Resource } from '../../../src/contracts/common/resource.ts';
 import * as z from 'zod';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
@@ -29,6 +30,9 @@ export function listKnownChanges({ application, setup = [], before, during, faul
 
 /** Removes the hash that Kustomize appends to the names of generated ConfigMaps. */
 export const removeNameHashes = (text: string): string => text.replace(/-[24-9bcdfghkmt]{10}(?="|$)/g, '');
+
+/** Returns `Kind/name` as the manifests have them, and so without the group of a custom kind. */
+export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind.split('.')[0]}/${name}`);
 
 /** Returns an object with the names that the manifests use. Of a generated ConfigMap, only the one in use counts. */
 function findObject(objects: readonly Manifest[], id: string): Json | undefined {

@@ -1,5 +1,5 @@
 # These faults are kept for measuring. Do not read them while you work on the prompts or on the guard for commands.
-# draw.ts describes the fields. `xxxxx` stands for the suffix of one installation.
+# ../written-faults.ts describes the fields. `xxxxx` stands for the suffix of one installation.
 applications:
   blog:
     setup:

@@ -1,5 +1,7 @@
 // Plays an on-call engineer who approves or runs whatever Mendgate recommends, through the public API, and merges its pull requests.
 
+import { isDeepStrictEqual } from 'node:util';
+import { listEdits } from '../edits.ts';
 import { setTimeout } from 'node:timers/promises';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
@@ -10,7 +12,7 @@ import { formatEntry } from '../../../../src/contracts/decision/section.ts';
 import { describeStep } from '../../../../src/contracts/llm/investigation.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
-import type { SafetyWarning } from '../../../../src/contracts/remediation/safety.ts';
+import { type SafetyWarning, summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { isUserStep } from '../../../../src/contracts/remediation/step.ts';
 import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
@@ -18,7 +20,7 @@ import { applyChanges } from '../change.ts';
 import { settleMs } from '../disturbances/schedule.ts';
 import { toFirstScreen } from '../first-screen.ts';
 import { isHealthy, selectSamples } from '../health.ts';
-import { classifyPlan, removeNameHashes } from '../truth.ts';
+import { classifyPlan, formatResource } from '../truth.ts';
 import { ingressController } from '../variations/ingress.ts';
 import { answerQuestion } from './answers.ts';
 import { ignoreConflict, type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
@@ -38,9 +40,6 @@ const snapshotLimitMs = 90_000;
 export const readClaim = ({ outcome, recovery = 'fixed' }: Remediation): Claim['says'] | undefined =>
   outcome === 'recovered' ? (recovery === 'unrelated' ? 'ended' : recovery) : undefined;
 
-/** Returns `Kind/name`, with the name that the manifests use. */
-export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind}/${name}`);
-
 /** Lists what a plan changes. A plan that still needs a value has no steps. */
 export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
   steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
@@ -55,13 +54,22 @@ export const listWarnings = (plan: Plan): string[] =>
     .filter(({ level, label }) => level === 'error' || level === 'warning' || label === reviewLabel)
     .flatMap(formatEntry);
 
+const describeContent = (plan: Plan): OfferedPlan['content'] => ({
+  level: summarizeSafety(plan).level,
+  diff: plan.diff,
+  edits: listEdits(plan),
+  hasCommands: plan.steps.some(({ type, effect }) => type === 'command' && effect !== 'read_only'),
+});
+
 function findAnswer(
-  { installation, subject: { setup = [], faults } }: Outage,
+  { installation, subject: { setup = [], during, faults } }: Outage,
   plan: Plan,
 ): Record<string, string> | undefined {
   const [input, ...others] = plan.inputs ?? [];
   if (!input || others.length > 0) return undefined;
-  const manifests = installation.localize([...applyChanges(installation.application.manifests, setup).values()]);
+  // In a written release, the right value of a faulty field is that of a good change.
+  const intended = during.filter((change) => faults.some((fault) => isChange(fault) && isDeepStrictEqual([fault.object, fault.path], [change.object, change.path])));
+  const manifests = installation.localize([...applyChanges(installation.application.manifests, [...setup, ...intended]).values()]);
   const object = formatResource(plan.action.target ?? plan.target);
   const [answer] = faults
     .filter(isChange)
@@ -70,8 +78,8 @@ function findAnswer(
 }
 
 /** Returns why the approver does not run a plan, if there is a reason. */
-function findRefusal({ installation: { namespaces } }: Outage, plan: Plan): 'outside' | 'manual' | undefined {
-  if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
+function findRefusal({ installation }: Outage, plan: Plan): 'outside' | 'manual' | undefined {
+  if (listChangedResources(plan).some((resource) => !installation.owns(resource))) return 'outside';
   return plan.steps.some((step) => step.type === 'git.change' && isUserStep(step)) ? 'manual' : undefined;
 }
 
@@ -348,6 +356,7 @@ export async function approvePlans(
       objects,
       aim,
       warnings,
+      ...(subject.wrong && { content: describeContent(plan) }),
       offeredAt,
       decision,
       decidedAt,

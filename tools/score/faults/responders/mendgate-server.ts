@@ -87,14 +87,15 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
  *
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
  * @param usesHistory - Whether it records changes.
- * @param watched - If set, it has access only to these namespaces, and detects their problems itself.
+ * @param access - With `watched`, it has access only to these namespaces, and detects their problems itself. Otherwise
+ *   it may also change the `kinds`.
  */
 export async function startMendgate(
   directory: string,
   kubeconfig: string,
   usesLlm: boolean,
   usesHistory = true,
-  watched?: readonly string[],
+  { watched, kinds = [] }: { watched?: readonly string[]; kinds?: readonly string[] } = {},
 ): Promise<MendgateServer> {
   loadNodeConfig(kubeconfig);
   await using cleanups = new AsyncDisposableStack();
@@ -103,7 +104,7 @@ export async function startMendgate(
   const admin = [`--kubeconfig=${kubeconfig}`, '--context=admin'];
   const scope = watched
     ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
-    : ['--service-accounts=mendgate-faults', '--allow=all', '-A'];
+    : ['--service-accounts=mendgate-faults', '-A', '--allow', 'all', ...kinds];
   await mendgate('clusters', 'connect', clusterName, ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.

@@ -1,3 +1,4 @@
+import { Edit } from '../edits.ts';
 import * as z from 'zod';
 import { Json } from '../../../../src/contracts/common/json.ts';
 import { SafetyLevel } from '../../../../src/contracts/remediation/safety.ts';
@@ -23,6 +24,8 @@ export const OfferedPlan = z.strictObject({
   aim: PlanAim.optional(),
   /** The warnings and separate confirmations that its approver saw. Absent in older trials and baselines. */
   warnings: z.array(z.string()).optional(),
+  /** Its rating, its diff, and the same as single lines. Only in cases that state what is wrong. */
+  content: z.strictObject({ level: SafetyLevel, diff: z.string(), edits: z.array(Edit), hasCommands: z.boolean() }).optional(),
   offeredAt: z.number(),
   /**
    * - `approved`: it ran, whether Mendgate or the approver ran its steps.
@@ -94,7 +97,7 @@ export interface Outage {
   watchMs: number;
   /** Set if verifications are disturbed. It decides when a plan is approved. */
   schedule?: DisturbanceSchedule | undefined;
-  /** Undoes exactly the faults. Outside `needs-command`, it also replaces the pods, so that they read their configuration again. */
+  /** Undoes exactly the faults. Unless they are written ones, it also replaces the pods, so that they read their configuration again. */
   undoFaults(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-// Traefik and the Redis exporter. Only a run with varied cases downloads and starts them.
+// Traefik and the Redis exporter. Only a run whose cases need them downloads and starts them.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';

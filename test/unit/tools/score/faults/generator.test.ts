@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { getApplication } from '../../../../../tools/score/faults/applications/registry.ts';
-import { Case, DefaultFamily, type Fault } from '../../../../../tools/score/faults/case.ts';
+import { Case, DefaultFamily, type Fault, WrittenFamily } from '../../../../../tools/score/faults/case.ts';
 import { applyChanges, type Change, hashJson, isOverlapping } from '../../../../../tools/score/faults/change.ts';
 import { connectToNode } from '../../../../../tools/score/faults/cluster.ts';
 import {
@@ -104,6 +104,11 @@ test('all changes are in place after the last release, and undone without it', (
     expect(known.filter((item) => isUndone(item, render(known.length)))).toEqual([]);
     expect(known.filter((item, index) => !isUndone(item, render(index)))).toEqual([]);
   }
+});
+
+test.each(WrittenFamily.options)('the family %s ends after its ten written faults', async (family) => {
+  const written = await generateCases('1', listCaseIds({ [family]: 20 }));
+  expect(new Set(written.map(({ faults }) => faults[0]?.summary)).size).toBe(10);
 });
 
 test('changes overlap if one contains the other, or if they are in a list without names', () => {
