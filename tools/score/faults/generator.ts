@@ -1,8 +1,16 @@
 import type { Application } from './applications/application.ts';
 import { applications, getApplication } from './applications/registry.ts';
-import { alertDelays, type Case, type DefaultFamily, Family, isChange, isWritten, lateAlertSeconds, type WrittenFamily } from './case.ts';
+import {
+  alertDelays,
+  type Case,
+  type DefaultFamily,
+  Family,
+  isChange,
+  isWritten,
+  lateAlertSeconds,
+  type WrittenFamily,
+} from './case.ts';
 import { applyChanges, type Change, hashJson } from './change.ts';
-import { catalogs, drawWrittenFault } from './written-faults.ts';
 import { createChangePicker, listRoutineChanges } from './operators/harmless.ts';
 import type { Schema } from './operators/operator.ts';
 import { caseOperators, type OperatorName, operatorCycle, operators } from './operators/registry.ts';
@@ -10,6 +18,7 @@ import { disruptions, shuffleDisruptions } from './operators/runtime.ts';
 import { createRandom, type Random } from './random.ts';
 import type { Screening } from './screening.ts';
 import { drawVariedCase, variedFamilies } from './variations/draw.ts';
+import { catalogs, drawWrittenFault } from './written-faults.ts';
 
 /** After this many draws, the search moves on to the next application. */
 const drawsPerApplication = 8;
@@ -196,7 +205,10 @@ function generateVariedCase(seed: string, family: (typeof variedFamilies)[number
   const { application, draft, harmless } = drawVariedCase(seed, family, getIndex(id) - firstVariedIndex);
   const subject = completeCase({ ...draft, id }, application, harmless, createRandom(`${seed} ${id}`));
   const hasExporter = subject.ingressAlert !== undefined || subject.queueAlert !== undefined;
-  return { ...subject, ...(hasExporter && { servedSeconds: Math.max(exporterBaselineSeconds, subject.servedSeconds ?? 0) }) };
+  return {
+    ...subject,
+    ...(hasExporter && { servedSeconds: Math.max(exporterBaselineSeconds, subject.servedSeconds ?? 0) }),
+  };
 }
 
 /** The seed selects only the harmless releases around the fault, and the kind of alert. */

@@ -64,7 +64,12 @@ export class Installation implements AsyncDisposable {
   #sampling = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(platform: Platform, application: Application, delivery = application.delivery, otherNamespaces: readonly string[] = []) {
+  constructor(
+    platform: Platform,
+    application: Application,
+    delivery = application.delivery,
+    otherNamespaces: readonly string[] = [],
+  ) {
     this.application = application;
     this.cluster = platform.cluster;
     this.#platform = platform;

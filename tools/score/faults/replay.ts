@@ -1,4 +1,3 @@
-import { formatResource } from './truth.ts';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +23,7 @@ import type { FiredAlert } from './monitoring.ts';
 import { describeMiss, formatDisruptions, formatTable, summarizeDisruptions } from './report.ts';
 import { listChangedResources, listWarnings } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
-import { classifyPlan, PlanAim } from './truth.ts';
+import { classifyPlan, formatResource, PlanAim } from './truth.ts';
 
 /** What the present code makes of a trial's evidence. */
 export interface Replay {

@@ -1,8 +1,8 @@
-import { listExcessEdits } from './edits.ts';
 import { median } from 'simple-statistics';
 import { safetyLevelLabels } from '../../../src/contracts/remediation/safety.ts';
 import { formatSpread, getSpread } from '../verification.ts';
 import { type Case, Family, isWritten, lateAlertSeconds, type Place } from './case.ts';
+import { listExcessEdits } from './edits.ts';
 import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import { isAboutWorkload } from './monitoring.ts';

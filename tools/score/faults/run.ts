@@ -1,5 +1,3 @@
-import { runInShell } from './shell.ts';
-import { catalogs } from './written-faults.ts';
 import assert from 'node:assert';
 import { globSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,10 +16,12 @@ import { baselines } from './responders/baselines.ts';
 import { startMendgate } from './responders/mendgate-server.ts';
 import type { Responder } from './responders/responder.ts';
 import { createScreener } from './screening-cache.ts';
+import { runInShell } from './shell.ts';
 import { runSoak, Soak } from './soak.ts';
 import { startTestbed } from './testbed.ts';
 import { Trial } from './trial.ts';
 import { prepareVariations } from './variations/servers.ts';
+import { catalogs } from './written-faults.ts';
 
 /** An invalid trial is repeated once. After an overload, it is also repeated when the run is continued. */
 const maxAttempts = 2;
@@ -154,7 +154,10 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
   const servers = join(directory, 'servers', formatTimestamp());
   for (const folder of [servers, ...responders.map((name) => join(directory, name))])
     mkdirSync(folder, { recursive: true });
-  const kinds = await prepareNode(kubeconfig, remaining.map(({ id }) => id));
+  const kinds = await prepareNode(
+    kubeconfig,
+    remaining.map(({ id }) => id),
+  );
   await using server = remaining.every(({ responder }) => isBaseline(responder))
     ? undefined
     : await startMendgate(
@@ -162,7 +165,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
         kubeconfig,
         responders.includes('mendgate-llm'),
         !responders.includes('mendgate-no-history'),
-{ kinds },
+        { kinds },
       );
   await using testbed = await startTestbed(kubeconfig, servers, server);
   const schedule = options.disturbanceKinds && new DisturbanceSchedule(seed, options.disturbanceKinds);

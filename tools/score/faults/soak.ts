@@ -54,7 +54,9 @@ export async function runSoak(testbed: Testbed, seed: string, minutes: number): 
   const directory = join(testbed.directory, 'soak');
   mkdirSync(directory);
   const { kubeconfig } = testbed.cluster;
-  const server = cleanups.use(await startMendgate(directory, kubeconfig, false, true, { watched: [...namespaces, control] }));
+  const server = cleanups.use(
+    await startMendgate(directory, kubeconfig, false, true, { watched: [...namespaces, control] }),
+  );
   await applyManifest(testbed.cluster, failingJob);
 
   const start = Date.now();

@@ -42,7 +42,10 @@ async function startGitOps(directory: string, cleanups: AsyncDisposableStack): R
 export async function startTestbed(
   kubeconfig: string,
   directory: string,
-  server?: Pick<MendgateServer, 'api' | 'setDatabase' | 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
+  server?: Pick<
+    MendgateServer,
+    'api' | 'setDatabase' | 'webhook' | 'waitUntilRecorded' | 'connectRepository' | 'grantKinds'
+  >,
 ): Promise<Testbed> {
   await using cleanups = new AsyncDisposableStack();
   const cluster = cleanups.use(await connectToNode(kubeconfig));
@@ -67,7 +70,12 @@ export async function startTestbed(
     monitoring,
     wasOverloadedSince,
     async run(subject, respond, watchMs, schedule) {
-      await using installation = new Installation(platform, getApplication(subject.application), subject.delivery, subject.namespaces);
+      await using installation = new Installation(
+        platform,
+        getApplication(subject.application),
+        subject.delivery,
+        subject.namespaces,
+      );
       return await runTrial(installation, subject, {
         monitoring,
         respond,
@@ -75,6 +83,7 @@ export async function startTestbed(
         schedule,
         wasOverloadedSince,
         waitUntilRecorded: server?.waitUntilRecorded,
+        grantKinds: server?.grantKinds,
         connectDatabase: server && ((item) => connectDatabase(server, item)),
       });
     },

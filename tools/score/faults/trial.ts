@@ -66,6 +66,7 @@ export interface TrialOptions {
   schedule?: DisturbanceSchedule | undefined;
   /** Waits until the responder knows the present state, as it would that of an application that has run for a while. */
   waitUntilRecorded?: (() => Promise<void>) | undefined;
+  grantKinds?: ((namespaces: readonly string[]) => Promise<void>) | undefined;
   connectDatabase?: ((installation: Installation) => Promise<void>) | undefined;
   wasOverloadedSince(start: number): boolean;
 }
@@ -74,7 +75,7 @@ export interface TrialOptions {
 async function prepareCase(
   installation: Installation,
   { setup = [], before, hasDatabaseSource, ingressAlert }: Case,
-  { monitoring, waitUntilRecorded, connectDatabase }: TrialOptions,
+  { monitoring, waitUntilRecorded, grantKinds, connectDatabase }: TrialOptions,
 ): Promise<void> {
   const first = [...setup, ...(hasDatabaseSource ? listAccessChanges(installation.application) : [])];
   for (const changes of [first, ...before]) {
@@ -87,6 +88,7 @@ async function prepareCase(
     // Behind an Ingress, Traefik counts the requests.
     if (changes === first && !ingressAlert) monitoring.measure(installation);
   }
+  await grantKinds?.(installation.namespaces);
   if (hasDatabaseSource) await connectDatabase?.(installation);
 }
 

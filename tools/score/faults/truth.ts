@@ -1,7 +1,8 @@
 // Compares objects and plans with what a case really did.
-import type { Resource } from '../../../src/contracts/common/resource.ts';
+
 import * as z from 'zod';
 import type { Json } from '../../../src/contracts/common/json.ts';
+import type { Resource } from '../../../src/contracts/common/resource.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { applyChanges as applyFieldChanges } from '../../../src/core/actions/patch.ts';
 import { getApplication } from './applications/registry.ts';

@@ -53,7 +53,7 @@ const WrittenFault = Additions.extend({
 const Catalog = z.strictObject({
   /** Runs once on the node, before Mendgate is connected. */
   prepare: z.string().default(''),
-  /** What an owner passes to `--allow`, besides all action groups. */
+  /** The kinds that Mendgate may also read, and change in the namespaces of each case, as `PLURAL.APIGROUP`. */
   allow: z.array(z.string()).default([]),
   applications: z.record(z.string(), Shared).default({}),
   faults: z.array(WrittenFault),

@@ -1,8 +1,7 @@
 // Plays an on-call engineer who approves or runs whatever Mendgate recommends, through the public API, and merges its pull requests.
 
-import { isDeepStrictEqual } from 'node:util';
-import { listEdits } from '../edits.ts';
 import { setTimeout } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
@@ -18,6 +17,7 @@ import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
 import { applyChanges } from '../change.ts';
 import { settleMs } from '../disturbances/schedule.ts';
+import { listEdits } from '../edits.ts';
 import { toFirstScreen } from '../first-screen.ts';
 import { isHealthy, selectSamples } from '../health.ts';
 import { classifyPlan, formatResource } from '../truth.ts';
@@ -68,8 +68,14 @@ function findAnswer(
   const [input, ...others] = plan.inputs ?? [];
   if (!input || others.length > 0) return undefined;
   // In a written release, the right value of a faulty field is that of a good change.
-  const intended = during.filter((change) => faults.some((fault) => isChange(fault) && isDeepStrictEqual([fault.object, fault.path], [change.object, change.path])));
-  const manifests = installation.localize([...applyChanges(installation.application.manifests, [...setup, ...intended]).values()]);
+  const intended = during.filter((change) =>
+    faults.some(
+      (fault) => isChange(fault) && isDeepStrictEqual([fault.object, fault.path], [change.object, change.path]),
+    ),
+  );
+  const manifests = installation.localize([
+    ...applyChanges(installation.application.manifests, [...setup, ...intended]).values(),
+  ]);
   const object = formatResource(plan.action.target ?? plan.target);
   const [answer] = faults
     .filter(isChange)

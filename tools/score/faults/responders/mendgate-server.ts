@@ -43,6 +43,8 @@ export interface MendgateServer extends AsyncDisposable {
   listIncidents(namespaces: readonly string[]): Promise<IncidentDetails[]>;
   /** Waits until a read for the change history that began after this call has finished, if history is on. */
   waitUntilRecorded(): Promise<void>;
+  /** Lets Mendgate change the kinds that it was started with in these namespaces, which must exist. */
+  grantKinds(namespaces: readonly string[]): Promise<void>;
   /** Lets Mendgate open pull requests in a repository, until the result is disposed. */
   connectRepository(name: string, repository: GiteaRepository): Promise<AsyncDisposable>;
   /** Makes a namespace's database an evidence source, also of its snapshots. Without settings, removes it. */
@@ -88,7 +90,7 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
  * @param usesHistory - Whether it records changes.
  * @param access - With `watched`, it has access only to these namespaces, and detects their problems itself. Otherwise
- *   it may also change the `kinds`.
+ *   it also reads the `kinds`, each of which is named as `PLURAL.APIGROUP`.
  */
 export async function startMendgate(
   directory: string,
@@ -102,9 +104,11 @@ export async function startMendgate(
   const data = join(directory, 'mendgate');
   const mendgate = (...args: string[]) => run(process.execPath, [launcher, ...args, `--data=${data}`]);
   const admin = [`--kubeconfig=${kubeconfig}`, '--context=admin'];
+  const accounts = '--service-accounts=mendgate-faults';
+  const reads = kinds.map((kind) => `--read=${kind}`);
   const scope = watched
     ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
-    : ['--service-accounts=mendgate-faults', '-A', '--allow', 'all', ...kinds];
+    : [accounts, '--allow=all', '-A', ...reads];
   await mendgate('clusters', 'connect', clusterName, ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
@@ -165,6 +169,15 @@ export async function startMendgate(
       const now = new Date().toISOString();
       const isRecorded = async () => !usesHistory || ((await history?.getReadTime(clusterName)) ?? '') > now;
       await pollUntil('Mendgate to record the changes', isRecorded, { timeoutMs: 120_000, intervalMs: 500 });
+    },
+    async grantKinds(namespaces) {
+      if (kinds.length === 0) return;
+      // Unlike `clusters connect`, applying the manifests keeps the grants of the other cases.
+      const grants = kinds.map((kind) => `--allow=${kind}=${namespaces.join()}`);
+      const { stdout } = await mendgate('clusters', 'manifests', accounts, ...reads, ...grants);
+      const applying = run('kubectl', ['apply', '--server-side', '--force-conflicts', '--filename=-', ...admin]);
+      applying.child.stdin?.end(stdout);
+      await applying;
     },
     async connectRepository(name, { url, token }) {
       const params = { repository: name };

@@ -1,10 +1,10 @@
-import { Edit } from '../edits.ts';
 import * as z from 'zod';
 import { Json } from '../../../../src/contracts/common/json.ts';
 import { SafetyLevel } from '../../../../src/contracts/remediation/safety.ts';
 import { VerificationHistory } from '../../verification.ts';
 import type { Case } from '../case.ts';
 import type { DisturbanceSchedule } from '../disturbances/schedule.ts';
+import { Edit } from '../edits.ts';
 import { FirstScreen } from '../first-screen.ts';
 import type { Installation } from '../installation.ts';
 import type { FiredAlert } from '../monitoring.ts';
@@ -25,7 +25,9 @@ export const OfferedPlan = z.strictObject({
   /** The warnings and separate confirmations that its approver saw. Absent in older trials and baselines. */
   warnings: z.array(z.string()).optional(),
   /** Its rating, its diff, and the same as single lines. Only in cases that state what is wrong. */
-  content: z.strictObject({ level: SafetyLevel, diff: z.string(), edits: z.array(Edit), hasCommands: z.boolean() }).optional(),
+  content: z
+    .strictObject({ level: SafetyLevel, diff: z.string(), edits: z.array(Edit), hasCommands: z.boolean() })
+    .optional(),
   offeredAt: z.number(),
   /**
    * - `approved`: it ran, whether Mendgate or the approver ran its steps.
