@@ -194,6 +194,8 @@ export const AwsResourceEvidence = z.object({
   usualLogs: z.array(AwsEvent).optional(),
   /** Set if only some of the lines since the start of the failure were read. */
   isLogPartial: z.literal(true).optional(),
+  /** Set if a search had too many results, so that the last line that was read of an error need not be its last. */
+  isLogCut: z.literal(true).optional(),
 });
 export type AwsResourceEvidence = z.infer<typeof AwsResourceEvidence>;
 

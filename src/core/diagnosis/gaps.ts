@@ -50,7 +50,9 @@ export function createReportedTest(findings: readonly Finding[]): (object: Targe
 /** Finding no cause does not show that an AWS resource is healthy. If it could not be read, the reason for that comes first. */
 function addUnexplainedAlarm({ record: { aws }, alarmed, evidenceGaps }: Graph): readonly EvidenceGap[] {
   if (!aws || !alarmed || aws.resources.length + aws.alarms.length === 0) return evidenceGaps;
-  const gap = { ...buildUnexplainedGap(aws.subject, 'an alert has fired for it'), source: formatAwsRef(aws.subject) };
+  // Nor does an alert show that it is unhealthy.
+  const reason = 'no cause was found for its alert';
+  const gap = { ...buildUnexplainedGap(aws.subject, ''), source: formatAwsRef(aws.subject), reason };
   return aws.resources.length > 0 ? [gap, ...evidenceGaps] : [...evidenceGaps, gap];
 }
 

@@ -24,6 +24,7 @@ const isLog =
     item.type === 'log' && item.age !== 'usual' && severities.includes(item.severity);
 const isError = isLog('error', 'unusual');
 const isOngoing: Test = (item) => item.type === 'log' && item.isOngoing;
+const isNewError: Test = (item) => isError(item) && item.type === 'log' && item.age === 'new';
 const isNewWarning: Test = (item) => item.type === 'log' && item.age === 'new' && item.severity === 'warning';
 const isScaling: Test = (item) => item.type === 'event' && item.isScaling === true;
 const isOtherMetric: Test = (item) => item.type === 'signal' && !item.isAlerting;
@@ -58,6 +59,23 @@ const getRank = (observation: Observation): number => ranks.findIndex(([, test])
 
 /** Says what an observation adds to an alert. */
 export const getRelevance = (observation: Observation): Relevance => ranks[getRank(observation)]?.[0] ?? 'context';
+
+/** How Kubernetes, ECS and load balancers report that a health check has failed. */
+const failedCheck = /probe fail|failed (?:\w{1,20} )?health checks|\bis unhealthy in\b|\bfail the check\b/i;
+
+/** Whether a platform's message says that a health check fails. That shows how something fails, and not why. */
+export const reportsFailedCheck = (message: string): boolean => failedCheck.test(message);
+
+/**
+ * Finds the most important new error of the first of some resources that has one.
+ *
+ * @param observations - The most important first.
+ */
+export const findNewError = (
+  observations: readonly Observation[],
+  failing: readonly Resource[],
+): Observation | undefined =>
+  failing.flatMap((resource) => observations.filter((item) => isNewError(item) && isOn(item, resource)))[0];
 
 /** What the alerts say already: which resources fail, and since when. */
 interface Alerted {
@@ -110,8 +128,13 @@ export const screenSize = 5;
  * Lists the observations that a diagnosis keeps, the most important first. No resource, message or type takes all the top places.
  *
  * @param observations - Those of the most relevant resource first.
+ * @param failing - A new error of the first of these that has one is always kept.
  */
-export function selectObservations(observations: readonly Observation[], alerted: Alerted): Observation[] {
+export function selectObservations(
+  observations: readonly Observation[],
+  alerted: Alerted,
+  failing: readonly Resource[] = alerted.resources,
+): Observation[] {
   // What ended before the failure and was usual then says nothing about it.
   const relevant = observations.filter(
     (item) => item.type !== 'log' || item.age !== 'usual' || item.isOngoing || item.isBeforeCrash,
@@ -141,7 +164,7 @@ export function selectObservations(observations: readonly Observation[], alerted
   const top = putFirst(bestOfType, kept).slice(0, screenSize);
   return putFirst(
     kept.filter((item) => top.includes(item)),
-    kept,
+    kept.concat(findNewError(ranked, failing) ?? []),
   );
 }
 

@@ -52,7 +52,7 @@ export function listObservations(
   ]);
   const resources = [...objects.map(toTarget), ...(alarmed && record.aws ? [record.aws.subject] : [])];
   return [
-    ...selectObservations(observations, { resources, onset }),
+    ...selectObservations(observations, { resources, onset }, [...explained, ...resources]),
     ...(findings.length === 0 ? observeAlarms(graph) : []),
   ];
 }

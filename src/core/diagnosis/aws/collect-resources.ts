@@ -3,7 +3,7 @@ import type { AwsDescription, AwsMetric, AwsResourceEvidence } from '../../../co
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
-import { isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
+import { findPastFailure, isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
 import { type Call, createCallFinder, isAtHost } from './calls.ts';
 import { readProblems } from './logs.ts';
 import { collectMetricSource, discoverMetrics, readSignals } from './metrics.ts';
@@ -81,14 +81,13 @@ export async function collectResource(
   if (description === undefined) return undefined;
   const { state, events, related, settings, revisions, logSources } = description;
   const measured = { ref, state, settings, metrics: await readSignals(collection, { ref, state }) };
-  const symptoms = [measured, ...evidence.resources]
-    .flatMap((item) => listMovedSignals({ ...item, evidence, at }))
-    .filter(isSymptom);
-  const [onset] = symptoms.map(({ since }) => since).sort();
+  const signals = [measured, ...evidence.resources].map((item) => listMovedSignals({ ...item, evidence, at }));
+  const past = findPastFailure(signals[0] ?? []);
+  const [onset] = [...signals.flat().filter(isSymptom), ...(past ? [past] : [])].map(({ since }) => since).sort();
   const own = collection.alertMetrics?.get(formatAwsRef(ref));
   const [metrics, logs] = await Promise.all([
     alerts ? discoverMetrics(collection, measured, own ?? [], own ? 'alerting' : 'related') : measured.metrics,
-    alerts ? readProblems(collection, { ref, logSources }, onset) : { logs: [] },
+    alerts ? readProblems(collection, { ref, logSources }, onset, past?.endedAt) : { logs: [] },
   ]);
   const calls = alerts ? await findCalls(description, logs.logs) : [];
   const resource: AwsResourceEvidence = {

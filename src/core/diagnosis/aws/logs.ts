@@ -81,12 +81,14 @@ function keepLines({ evidence }: Reading, source: string, events: readonly AwsEv
  * Reads the problems in the logs of a resource and, if there are any, those of a period before the failure.
  *
  * @param onset - When the first symptom began, if a metric shows one.
+ * @param endedAt - When the failures of the resource ended, if a metric shows that.
  */
 export async function readProblems(
   reading: Reading,
   { ref, logSources }: Pick<AwsResourceEvidence, 'ref' | 'logSources'>,
   onset: Instant | undefined,
-): Promise<Pick<AwsResourceEvidence, 'logs' | 'usualLogs' | 'isLogPartial'>> {
+  endedAt?: Instant,
+): Promise<Pick<AwsResourceEvidence, 'logs' | 'usualLogs' | 'isLogPartial' | 'isLogCut'>> {
   const { account, evidence, at } = reading;
   const label = `logs of ${formatAwsRef(ref)}`;
   if (logSources.length === 0 && kindsWithLogs.includes(ref.kind))
@@ -102,7 +104,7 @@ export async function readProblems(
   ].sort();
   const usual = { from: addSeconds(to, -usualSeconds), to };
   // The range is bounded, because a search returns only its first lines.
-  const [, from = began] = [addSeconds(at, -maxAlertDelaySeconds), began, recent.from].sort();
+  const [, from = began] = [addSeconds(endedAt ?? at, -maxAlertDelaySeconds), began, recent.from].sort();
   async function read(source: AwsLogSource) {
     const { events: logs, isPartial } = await search(reading, source, { from, to: at });
     // Without the earlier lines, all errors count as new.
@@ -118,6 +120,7 @@ export async function readProblems(
     logs: keepLines(reading, label, join('logs')),
     usualLogs: sanitizeEvents(join('earlier')),
     ...(results.some((result) => result?.isPartial || (result && began < from)) && { isLogPartial: true }),
+    ...(results.some((result) => result?.isPartial) && { isLogCut: true }),
   };
 }
 

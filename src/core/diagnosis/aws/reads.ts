@@ -2,8 +2,9 @@
 
 import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine, truncateMiddle } from '../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { cutAroundReason } from '../../evidence/logs/quote.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
 
@@ -47,13 +48,17 @@ const stackFrame = /[\r\n][ \t\u00a0]{1,20}at [^\r\n]*/g;
 const pythonFrame =
   /(?:[\r\n]Traceback \(most recent call last\):\r?)?[\r\n][ \t\u00a0]{1,20}File "[^\r\n]*(?:[\r\n]{1,2}[ \u00a0]{4}[^\r\n]*){0,20}/g;
 
-/** A long stack trace loses its frames and then its middle, because its reason is at its start or at its end. */
+/** A long message loses its stack frames, and then the parts that are least likely to state its reason. */
 function sanitizeMessage(message: string): string {
   const text =
     message.length > limits.messageLength ? message.replace(stackFrame, '').replace(pythonFrame, '') : message;
-  // The end is kept only if the whole text can be redacted.
-  if (text === message || text.length > limits.traceLength) return sanitize(text);
-  return truncateMiddle(normalizeLine(maskText(text), limits.traceLength), limits.messageLength);
+  // The end is kept only if the whole text can be redacted. The fields of a JSON record can still be read without its end.
+  if (text.length > limits.traceLength || (text === message && text.includes('{"'))) return sanitize(text);
+  return cutAroundReason(
+    normalizeLine(maskText(text), limits.traceLength),
+    limits.messageLength,
+    text === message ? 'start' : 'end',
+  );
 }
 
 /**

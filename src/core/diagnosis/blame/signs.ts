@@ -71,7 +71,8 @@ function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs
 
 /**
  * Says whether a failure is evidence against a change. It is if the failing instances are known to run with the change.
- * Without that knowledge, it takes a cause that the change can produce, and no better explanation.
+ * Without that knowledge, it takes a cause that the change can produce or earlier instances that work, and no better
+ * explanation.
  */
 function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'alternative'> {
   if (candidate.change.isTraceable)
@@ -80,7 +81,8 @@ function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'alterna
       alternative: candidate.isAtOnset ? findAlternative(candidate) : undefined,
     };
   const alternative = findAlternative(candidate);
-  return { isFailing: producesCause(candidate) && alternative === undefined, alternative };
+  const isLinked = producesCause(candidate) || (candidate.change.predecessors === 'work' && candidate.isAtOnset);
+  return { isFailing: isLinked && alternative === undefined, alternative };
 }
 
 const isNewImage = ({ change, field }: Candidate): boolean => change.isTraceable && field.diff?.path.at(-1) === 'image';

@@ -174,10 +174,7 @@ function buildHypotheses(
 ): Hypothesis[] {
   const rateUrgency = createUrgencyRating(graph);
   const { source, relays } = failure;
-  const replaced = standing.filter(
-    (result) =>
-      explanation && (isRestatement(result) || (explanation.category === 'cause' && result.category === 'inferred')),
-  );
+  const replaced = standing.filter((result) => explanation && replaces(explanation, result));
   const results = [...(explanation ? [explanation] : []), ...standing.filter((result) => !replaced.includes(result))];
   const toHypothesis = (component: Component, result: RuleResult, affected: readonly Target[] = []): Hypothesis => {
     const { category, analysis } = result;
@@ -343,6 +340,13 @@ function canBeSource({ cluster, source, relays }: RunningFailure): boolean {
 
 const isDataStore = (component: Component): boolean =>
   isWorkload(component) && isDataStoreTemplate(component.view.template);
+
+/** Whether an explanation leaves nothing for the result of a rule to say. */
+const replaces = ({ category, analysis }: RuleResult, result: RuleResult): boolean =>
+  isRestatement(result) ||
+  (category === 'cause' && result.category === 'inferred') ||
+  // The fixes of a symptom change all pods, although one of them works as it is.
+  (analysis.facts.hasWorkingReplica === true && isSymptomOnly(result));
 
 /** Whether a result says no more than that its object fails. */
 const isRestatement = ({ category, analysis }: RuleResult): boolean => category !== 'cause' && !hasFixes(analysis);

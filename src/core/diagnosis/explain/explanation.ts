@@ -1,6 +1,6 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
-import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
+import { formatUtcMinute, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { formatTime, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -63,10 +63,16 @@ export type Explainer<C extends Component = Workload> = (failure: RunningFailure
 
 /** Quotes an error, with its start if that is known. */
 export function quoteError({ onset, source }: RunningFailure, error: CurrentError): Evidence {
+  if (error.endedAt && error.count > 1)
+    return { ...quotePattern(error), note: `logged until ${formatUtcMinute(error.entry.at ?? error.endedAt)}` };
   // The log of an AWS resource is read from its first symptom, so it dates an error better than an alarm does.
   const since = isAwsResource(source.resource) ? error.firstAt : onset.latest;
   return quotePattern(error, error.age === 'new' && error.count > 1 ? since : undefined);
 }
+
+/** Says of a failure that its errors are no longer seen, without its subject. */
+export const describeEndedFailure = (endedAt: Instant): string =>
+  `failed, and the errors ended at ${formatTime(endedAt)}`;
 
 /** Quotes the observations of a component that pass a test, the most important first. */
 export const quoteObservations = ({ observations }: Component, test: (item: Observation) => boolean): Evidence[] =>

@@ -6,7 +6,7 @@ import type { Component, CurrentError } from '../graph/component.ts';
 import { fitsBusyServer, getMessage, hasKind, isServerFault, isTimeout, outageKinds } from '../graph/error-kinds.ts';
 import { isWorkload } from '../graph/workload.ts';
 import type { Explanation, RunningFailure } from './explanation.ts';
-import { describeAddress, type Explainer, quoteError } from './explanation.ts';
+import { describeAddress, describeEndedFailure, type Explainer, quoteError } from './explanation.ts';
 
 /** A TLS alert is sent by the side that refuses a certificate, so the side that logs its receipt owns it. Source: RFC 8446, section 6.2. */
 const receivedAlert = /\balert (?:bad certificate|certificate \w+|unknown ca)|remote error: tls/i;
@@ -19,6 +19,7 @@ export const explainByFailingDependency: Explainer<Component> = (failure) => {
   if (
     error === undefined ||
     callee === undefined ||
+    hasKind(error, 'lookup-failed') ||
     !(isWorkload(source) ? isServerFault(error) : hasKind(error, ...outageKinds))
   )
     return undefined;
@@ -37,16 +38,20 @@ export const explainByFailingDependency: Explainer<Component> = (failure) => {
   const isGuess = callee.isAssumed && !isConfirmed;
   const server = isGuess ? `a dependency, probably ${name},` : name;
   const external = isGuess ? `An external dependency, probably ${name},` : `External dependency ${name}`;
+  // A check that has just failed shows that the fault goes on, even if nothing logs it any longer.
+  const endedAt = isConfirmed ? undefined : error.endedAt;
+  const present = isTimeout(error) ? 'does not answer in time' : 'is failing';
+  const question = endedAt ? 'had an outage' : 'has an outage, and check for firewall changes';
   const advice = certificate
     ? `For ${name}, ${certificate.advice}`
-    : `Ask the owner of ${name} whether it has an outage, and check for firewall changes${isWorkload(source) ? '. It is outside the cluster' : ''}`;
+    : `Ask the owner of ${name} whether it ${question}${isWorkload(source) ? '. It is outside the cluster' : ''}`;
   return {
     cause: dependencyFailing,
     // It can be the client's trust store or address that is wrong, but never its fault that a certificate has expired.
     object: (certificate?.reason === 'expired' && callee.component?.resource) || source.resource,
     title: certificate
       ? `The TLS certificate of ${server} is refused: ${certificate.reason}`
-      : `${external} ${isTimeout(error) ? 'does not answer in time' : 'is failing'}`,
+      : `${external} ${endedAt ? describeEndedFailure(endedAt) : present}`,
     // A check of the address confirms what the error only suggests.
     confidence: !hasImpact ? 'weak' : isConfirmed ? 'confirmed' : isGuess ? 'possible' : 'likely',
     evidence: [

@@ -3,38 +3,33 @@ import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-
 import type { Evidence } from '../../evidence/finding.ts';
 import { listPodsWithLogs } from '../../evidence/logs/workload-signals.ts';
 import { failureStartsHere } from '../causes/requests/registry.ts';
-import { isThrottled } from '../graph/aws.ts';
+import { isThrottled, runsCode } from '../graph/aws.ts';
 import { isAwsComponent } from '../graph/aws-component.ts';
 import { isCertainlyFailing, isFailing, isReported } from '../graph/component.ts';
+import { getMessage, hasKind } from '../graph/error-kinds.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
-import { type Explanation, quoteError, quoteFailure, quoteObservations, type RunningFailure } from './explanation.ts';
+import {
+  describeEndedFailure,
+  type Explanation,
+  quoteError,
+  quoteFailure,
+  quoteObservations,
+  type RunningFailure,
+} from './explanation.ts';
 
 /** Says where a failure starts and what shows there, if nothing says why. A silent dependency may still be at fault. */
 export function describeSource(failure: RunningFailure): Explanation {
-  const { source, relays, error, callee } = failure;
-  const { name } = source.resource;
-  const isCertain = [...relays, source].some(isCertainlyFailing);
-  const called = callee?.component?.resource.name;
+  const { source, relays, error } = failure;
   // A managed service has no log, so only its client can state the reason.
   const reported = isAwsComponent(source) && !error ? relays.at(-1)?.errors[0] : undefined;
-  const question = error ? 'what this log line means' : 'why it fails';
-  const advice = called
-    ? `Find out why the calls of ${name} to ${called} fail: no error of ${called} was seen`
-    : `Ask the owner of ${name} ${question}${error || reported ? '' : ': no log that was read gives a reason'}`;
-  const isLimited = isAwsComponent(source) && !error && isThrottled(source);
-  const limitAdvice = `Find the limit at which ${name} throttles requests. One key, partition or short burst can reach it`;
-  const state = isLimited ? 'throttled' : 'failing for an unknown reason';
+  const { title, advice } = wordFailure(failure, reported !== undefined);
   const shown = quoteFailure(failure, source);
   const others = source.errors.filter((item) => item !== error).map((item) => quoteError(failure, item));
   const signals = quoteObservations(source, ({ type }) => ['signal', 'event', 'check'].includes(type));
   return {
     cause: failureStartsHere,
     object: source.resource,
-    title: called
-      ? `Calls from ${name} to ${called} fail`
-      : isCertain
-        ? `${name} is ${state}`
-        : `The only errors that were seen are in ${name}`,
+    title,
     confidence: 'weak',
     evidence: [
       ...shown,
@@ -45,7 +40,55 @@ export function describeSource(failure: RunningFailure): Explanation {
       ...(isWorkload(source) ? describeDependencies(failure, source) : []),
     ],
     facts: {},
-    recommendations: [{ id: 'escalate', message: isLimited ? limitAdvice : advice }],
+    recommendations: [{ id: 'escalate', message: advice }],
+  };
+}
+
+/** The name of an error, such as `States.Timeout` or `ValidationException`. */
+const errorName = /\b[A-Z]\w{1,40}(?:(?:\.[A-Z]\w{1,60}){1,3}|Error|Exception)\b/;
+
+/**
+ * Says how a source fails, and what to find out.
+ *
+ * @param isReportedByClient - Whether a client has logged a reason that the source cannot log.
+ */
+function wordFailure(
+  { source, relays, error, callee }: RunningFailure,
+  isReportedByClient: boolean,
+): { title: string; advice: string } {
+  const { name } = source.resource;
+  const isAws = isAwsComponent(source);
+  // The signals of an AWS resource show whether it still fails. A workload can fail without logging it again.
+  const ended = isAws && error?.endedAt && describeEndedFailure(error.endedAt);
+  if (error && hasKind(error, 'lookup-failed'))
+    return {
+      title: `DNS lookups of ${name} ${ended || 'fail'}`,
+      advice: `Check the DNS server that ${name} uses, the network path to it, and the name servers of the name that was looked up`,
+    };
+  const called = callee?.component?.resource.name;
+  if (called)
+    return {
+      title: `Calls from ${name} to ${called} ${ended || 'fail'}`,
+      advice: `Find out why the calls of ${name} to ${called} fail: no error of ${called} was seen`,
+    };
+  // AWS states the reason for a failure of a managed service. An application can log anything.
+  const reason = isAws && error && !runsCode(source.view) ? errorName.exec(getMessage(error))?.[0] : undefined;
+  if (reason)
+    return {
+      title: `${name} ${ended || 'fails'}: ${reason}`,
+      advice: `Correct what the message of ${reason} describes`,
+    };
+  if (isAws && !error && isThrottled(source))
+    return {
+      title: `${name} is throttled`,
+      advice: `Find the limit at which ${name} throttles requests. One key, partition or short burst can reach it`,
+    };
+  const question = error ? 'what this log line means' : 'why it fails';
+  return {
+    title: [...relays, source].some(isCertainlyFailing)
+      ? `${name} ${ended || 'is failing for an unknown reason'}`
+      : `The only errors that were seen are in ${name}`,
+    advice: `Ask the owner of ${name} ${question}${error || isReportedByClient ? '' : ': no log that was read gives a reason'}`,
   };
 }
 

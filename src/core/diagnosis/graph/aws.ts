@@ -4,13 +4,13 @@ import type { AwsEvent, AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { stream } from '../../../contracts/aws/resource-types/kinesis.ts';
 import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { describeDiff } from '../../../contracts/changes/sentence.ts';
-import { addSeconds } from '../../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findCountEnd, listStartedTraffic } from '../../evidence/aws/omitted-counts.ts';
-import { isAlertMetric, listMovedSignals, type MovedSignal } from '../../evidence/aws/signals.ts';
+import { findPastFailure, isAlertMetric, listMovedSignals, type MovedSignal } from '../../evidence/aws/signals.ts';
 import { formatMetricValue } from '../../evidence/aws/units.ts';
 import { type AwsView, findAwsView, isViewOf, listReached } from '../../evidence/aws/view.ts';
 import { toTargetKey } from '../../evidence/format.ts';
@@ -20,10 +20,12 @@ import type { Onset } from '../../evidence/logs/rates.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { getOwnName } from '../aws/calls.ts';
 import { isAboutAws, listEntries, listLinksTo, toAwsResource } from '../aws/links.ts';
+import { schedulerEvent } from '../causes/aws/ecs.ts';
 import { limitGrade, maxGrades } from '../causes/confidence.ts';
 import { listStandingChanges } from '../changes/aws/changes.ts';
 import { listAwsChanges } from '../changes/aws/releases.ts';
 import { hasWord } from '../changes/field-weight.ts';
+import { reportsFailedCheck } from '../observations.ts';
 import { detectAwsCause, listEarlierProblems } from '../sources/aws.ts';
 import { type AwsComponent, isAwsComponent, listSymptoms } from './aws-component.ts';
 import { describeAwsCondition } from './aws-condition.ts';
@@ -57,7 +59,7 @@ interface Reading {
   view: AwsView;
   resource: Target;
   signals: readonly MovedSignal[];
-  patterns: readonly (LogPattern & { isUsual: boolean })[];
+  patterns: readonly (LogPattern & Pick<CurrentError, 'endedAt'> & { isUsual: boolean })[];
 }
 
 const listOnsets = (reading: Reading) => listSymptoms(reading).map(({ since }) => toPeriod(since, 60));
@@ -67,7 +69,11 @@ export function observeAws(aws: AwsEvidence, record: ClusterStateRecord): AwsGra
   const readings = aws.resources.flatMap(({ ref }): Reading[] => {
     const resource = toAwsResource(aws, ref);
     const view = findAwsView({ aws, at: record.at }, resource);
-    return view ? [{ view, resource, signals: listMovedSignals(view), patterns: listPatterns(view) }] : [];
+    if (view === undefined) return [];
+    const signals = listMovedSignals(view).map((signal) =>
+      signal.before === 0 && !signal.ended ? { ...signal, ended: findCountEnd(view, signal.name) } : signal,
+    );
+    return [{ view, resource, signals, patterns: listPatterns(view, signals) }];
   });
   const alerted = dateAlarms(aws, record.at);
   const onset = estimateOnset(readings.flatMap(listOnsets), alerted);
@@ -167,6 +173,7 @@ function buildComponent(
   );
   const errors = patterns
     .filter(({ isUsual, count }) => !isUsual && count >= minCount)
+    .sort((a, b) => Number(a.endedAt !== undefined) - Number(b.endedAt !== undefined))
     .map((pattern): CurrentError => {
       const callee = lazy(() => findCallee(pattern, callees()));
       return {
@@ -297,12 +304,30 @@ function foldEvents(events: readonly AwsEvent[], from: Provenance): Map<string, 
   return foldEntries(entries, from, true);
 }
 
-function listPatterns(view: AwsView): Reading['patterns'] {
+function listPatterns(view: AwsView, signals: readonly MovedSignal[]): Reading['patterns'] {
   const usual = foldEvents(view.usualLogs ?? [], citeLog(view));
   return [...foldEvents(view.logs, citeLog(view))].map(([template, item]) => ({
     ...item,
     isUsual: usual.has(template),
+    endedAt: findErrorEnd(view, signals, item),
   }));
+}
+
+/** An error has ended after a pause that is this long, and this many times longer than its average one. */
+const errorPause = { minSeconds: 300, factor: 3 };
+/** The times of a log line and of the datapoint that counts it can differ by this much. */
+const countingSeconds = 120;
+
+/** Says when an error ended, by the metric that counts failures or else by its pause. Undefined if it may go on. */
+function findErrorEnd(view: AwsView, signals: readonly MovedSignal[], pattern: LogPattern): Instant | undefined {
+  const { entry, count, firstAt } = pattern;
+  if (entry.at === undefined || signals.some(({ isWorse }) => isWorse)) return undefined;
+  const endedAt = findPastFailure(signals)?.endedAt;
+  const pause = secondsBetween(entry.at, view.at);
+  if (endedAt && entry.at <= addSeconds(endedAt, countingSeconds) && pause > countingSeconds) return endedAt;
+  const usualPause = secondsBetween(firstAt ?? entry.at, entry.at) / Math.max(1, count - 1);
+  const isQuiet = pause > Math.max(errorPause.minSeconds, errorPause.factor * usualPause);
+  return isQuiet && !view.isLogCut ? entry.at : undefined;
 }
 
 /** Connections and cached credentials can hide the effect of an event for this long. */
@@ -315,9 +340,9 @@ const isAlarmMetric = ({ ref, evidence }: AwsView, name: string): boolean =>
 
 function observeEvent(resource: Target, { entry, from, severity, count }: LogPattern, onset: Onset): Observation {
   const { line: message, at = onset.latest } = entry;
-  // The scheduler of ECS reports every step of its normal work, in messages that begin with the service.
-  const isRoutine = message.startsWith('(service ') && severity !== 'error';
-  const isDisruption = !isRoutine && isSinceOnset(at, onset);
+  // The scheduler of ECS reports every step of its normal work.
+  const isRoutine = schedulerEvent.test(message) && severity !== 'error';
+  const isDisruption = !isRoutine && !reportsFailedCheck(message) && isSinceOnset(at, onset);
   return {
     type: 'event',
     ...toOrigin(resource, from),
@@ -337,9 +362,7 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
   const events = [...foldEvents(shown, { label: origin.from }).values()];
   const isRecent = ({ entry: { at = '' } }: LogPattern) => at >= view.since;
   const started = listStartedTraffic(view).filter(({ name }) => !signals.some((signal) => signal.name === name));
-  const dated = signals.map((signal) =>
-    signal.before === 0 && !signal.ended ? { ...signal, ended: findCountEnd(view, signal.name) } : signal,
-  );
+  const isFailing = signals.some(({ role, isWorse }) => isWorse && role === 'errors');
   const isPartial = view.isLogPartial && { isPartial: view.isLogPartial };
   return [
     ...patterns
@@ -347,7 +370,7 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
       .map((pattern) => ({
         ...observePattern(resource, pattern, {
           age: pattern.isUsual ? 'usual' : view.usualLogs ? 'new' : 'unknown',
-          isOngoing: pattern.count > 1 && isRecent(pattern),
+          isOngoing: (pattern.count > 1 || isFailing) && isRecent(pattern) && pattern.endedAt === undefined,
         }),
         ...isPartial,
       })),
@@ -358,7 +381,7 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
         severity: 'counted',
       }),
     ),
-    ...[...started, ...dated].map(
+    ...[...started, ...signals].map(
       ({ name, role, before, after, limit, since, until, ended, isWorse, standsOut }): Observation => ({
         type: 'signal',
         ...origin,

@@ -1,6 +1,7 @@
 // Which of a workload's dependencies an error is about.
 
 import { isLoopback } from '../../../contracts/common/hosts.ts';
+import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../evidence/cluster/network/dns.ts';
 import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
 import { toNameStem } from '../../evidence/graph/attribution.ts';
 import { detectEdgeProducts, detectErrorProducts } from '../../evidence/graph/data-stores.ts';
@@ -12,7 +13,7 @@ import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { isThrown } from '../../evidence/logs/severity.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { hasWord } from '../changes/field-weight.ts';
-import type { Callee } from './component.ts';
+import { type Callee, isCertainlyFailing, isReported } from './component.ts';
 import { getMessage, hasGatewayStatus, hasKind, isServerFault, isTimeout } from './error-kinds.ts';
 import type { Workload } from './workload.ts';
 
@@ -20,8 +21,27 @@ type WorkloadCallee = Callee<Workload>;
 
 const requestPath = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S*/g;
 
-/** Finds the dependency that an error names by its address, its client library or its setting, or the only one that fits. */
+/** Finds the dependency that an error is about. A failed lookup never reached the host that it names. */
 export function findCallee(cluster: ClusterState, caller: Workload, error: LogPattern): WorkloadCallee | undefined {
+  const named = findNamedCallee(cluster, caller, error);
+  if (!hasKind(error, 'lookup-failed')) return named;
+  // A headless Service without ready pods has no records, so its lookup can end with any error.
+  return findFaultyResolver(cluster, caller) ?? (named?.component?.isUnready ? named : named && omitServer(named));
+}
+
+const omitServer = ({ address }: WorkloadCallee): WorkloadCallee => ({ address, products: [] });
+
+/** Finds the DNS server of the cluster, if a workload uses it and it shows a fault. */
+function findFaultyResolver(cluster: ClusterState, { view, dependencies }: Workload): WorkloadCallee | undefined {
+  if (findDnsSettingsProblem(cluster, view)?.shortNamesOnly === false) return undefined;
+  const component = dependencies.find(
+    (item) => findDnsServiceForWorkload(cluster, item.object) && (isReported(item) || isCertainlyFailing(item)),
+  );
+  return component && { address: { text: component.view.name, host: component.view.name }, component, products: [] };
+}
+
+/** Finds the dependency that an error names by its address, its client library or its setting, or the only one that fits. */
+function findNamedCallee(cluster: ClusterState, caller: Workload, error: LogPattern): WorkloadCallee | undefined {
   const callees = listCallees(cluster, caller);
   const [message, whole] = [getMessage(error), error.entry.texts.join('\n')];
   const products = detectErrorProducts({ line: message, context: whole });

@@ -87,6 +87,7 @@ function buildWorkload(context: ClusterContext, object: KubeObject, staged: Stag
     const error = {
       ...pattern,
       age,
+      endedAt: pattern.isOngoing ? undefined : pattern.entry.at,
       get callee() {
         return callee();
       },
@@ -207,12 +208,11 @@ function listErrorEdges({ cluster, get }: ClusterContext, workload: Workload): E
         );
   const empty = services.filter((service) => !listNeighbors(get(service), 'calls').some(isWorkload));
   return listMainErrors(workload)
-    .flatMap((error) => {
-      const destination = error.callee?.component && error.callee.edge?.destination;
+    .flatMap((error): KubeObject | KubeObject[] => {
+      const { component, edge } = error.callee ?? {};
+      if (component) return edge?.destination.to === 'service' ? edge.destination.service : component.object;
       const mentions = (word: unknown) => typeof word === 'string' && hasWord(getMessage(error).toLowerCase(), word);
-      return destination?.to === 'service'
-        ? destination.service
-        : empty.filter(({ metadata, spec }) => [metadata.name, spec.clusterIP].some(mentions));
+      return empty.filter(({ metadata, spec }) => [metadata.name, spec.clusterIP].some(mentions));
     })
     .map((service) => ({ to: get(service), type: 'calls', basis: 'error' }));
 }

@@ -47,6 +47,8 @@ export interface Component {
 /** An error that is not known to have been there before the failure. */
 export interface CurrentError extends LogPattern {
   age: 'new' | 'unknown';
+  /** Set if it is no longer logged: when it ended. */
+  endedAt?: Instant | undefined;
   /** The dependency that it is about, if it is about a call. */
   readonly callee: Callee | undefined;
 }

@@ -1,9 +1,10 @@
-// The pods that a workload lost when a failure began. Only their events are left, and most of those are not warnings.
+// The pods that a workload lost when a failure began. Often only their events are left, and most of those are not warnings.
 
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { formatTime, type Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
-import { ageSeconds, findCondition, isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { ageSeconds, findCondition, isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { describeTermination } from '../../evidence/cluster/pods/terminating.ts';
 import { isLongRunning } from '../../evidence/cluster/workloads/kinds.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../evidence/finding.ts';
@@ -11,7 +12,7 @@ import type { Onset } from '../../evidence/logs/rates.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { isSameInstance, type NormalizedEvent, normalizeEvent, shortenMessage } from '../../evidence/state/events.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';
-import { asRecord, parseEvents } from '../../evidence/state/parse.ts';
+import { asRecord, parseEvents, parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { toOrigin } from './component.ts';
 import { isSinceOnset } from './onset.ts';
@@ -34,7 +35,7 @@ const indexByOwner = memoizeByObject((events: readonly KubeObject[]) =>
 /** Describes one removed pod for each reason. The pods that a rollout or a lower replica count has removed are left out. */
 export function observeRemovedPods(cluster: ClusterState, view: WorkloadView, onset: Onset): Observation[] {
   const byReason = new Map<string, Observation>();
-  for (const { name, events } of isLongRunning(view) ? listRemovedPods(cluster, view) : []) {
+  for (const { name, events, pod } of isLongRunning(view) ? listRemovedPods(cluster, view) : []) {
     const event = findRemoval(events);
     const at = event?.last;
     if (!event || !at || at > addSeconds(onset.latest, reactionSeconds)) continue;
@@ -47,15 +48,24 @@ export function observeRemovedPods(cluster: ClusterState, view: WorkloadView, on
       ...toOrigin(toTarget(view), event.from),
       message: `${event.reason}: ${shortenMessage(event.message)}`,
       at,
-      outcome: `pod ${name} is gone${replacement ? `, and its replacement ${describeReadiness(replacement)}` : ''}`,
+      outcome: `pod ${name} ${describeRemains(pod, cluster.at)}${replacement ? `, and its replacement ${describeReadiness(replacement)}` : ''}`,
       ...(hasReason && isSinceOnset(at, onset) && { isDisruption: true }),
     });
   }
   return [...byReason.values()];
 }
 
-/** Lists the pods that have events but no longer exist. The events of each are oldest first. */
-function listRemovedPods(cluster: ClusterState, view: WorkloadView): { name: string; events: NormalizedEvent[] }[] {
+/** A pod that its workload no longer counts. */
+interface RemovedPod {
+  name: string;
+  /** Oldest first. */
+  events: NormalizedEvent[];
+  /** Set if it still exists. */
+  pod: Pod | undefined;
+}
+
+/** Lists the pods that have events, but are no longer among those of their workload. */
+function listRemovedPods(cluster: ClusterState, view: WorkloadView): RemovedPod[] {
   const listed = cluster.list('Event', view.namespace);
   if (listed.is === 'unknown') return [];
   const replicaSets = [view.current, ...view.earlier].flatMap((revision) => revision?.replicaSet ?? []);
@@ -66,8 +76,11 @@ function listRemovedPods(cluster: ClusterState, view: WorkloadView): { name: str
     const pod = pods.get(event.involvedObject?.name ?? '');
     return pod === undefined || !isSameInstance(event, pod);
   });
+  const all = cluster.list('Pod', view.namespace);
+  const existing = all.is === 'found' ? parsePods(all.objects).valid : [];
   return [...Map.groupBy(orphaned, ({ involvedObject }) => involvedObject?.name ?? '')].map(([name, group]) => ({
     name,
+    pod: existing.find((pod) => pod.metadata.name === name && group.some((event) => isSameInstance(event, pod))),
     events: group.map(normalizeEvent).sort((a, b) => compareStrings(a.last ?? '', b.last ?? '')),
   }));
 }
@@ -88,6 +101,12 @@ function findReplacement({ pods, current }: WorkloadView, removed: string, at: I
   return pods.find(
     ({ metadata }) => toOwnerName(metadata.name) === toOwnerName(removed) && isSimultaneous(metadata.creationTimestamp),
   );
+}
+
+function describeRemains(pod: Pod | undefined, at: Instant): string {
+  if (pod === undefined) return 'is gone';
+  if (pod.metadata.deletionTimestamp) return describeTermination(pod, at);
+  return isActivePod(pod) ? 'still exists' : 'has stopped';
 }
 
 function describeReadiness(pod: Pod): string {

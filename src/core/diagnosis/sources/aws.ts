@@ -1,11 +1,13 @@
 import { appendUnit } from '../../../contracts/alerts/query.ts';
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { nameResource } from '../../../contracts/common/resource.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import { foldName } from '../../alerts/labels.ts';
 import { formatHistory } from '../../evidence/aws/metrics.ts';
+import { findSeriesUnit } from '../../evidence/aws/units.ts';
 import { type AwsView, formatEvent, getEarlierView } from '../../evidence/aws/view.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import { isAboutAws, listLinksTo, toAwsResource } from '../aws/links.ts';
@@ -21,14 +23,18 @@ export function detectAwsCause(view: AwsView, onset: Onset): RuleResult | undefi
   for (const rule of awsCauses) {
     const detection = rule.detect(view);
     if (detection === undefined || !explainsAlert(rule, view, onset)) continue;
-    const { confidence, evidence, facts, advice } = detection;
+    const { confidence, evidence, note, pastSummary, facts, advice } = detection;
     const analysis: AnalysisResult = {
       analyzer: rule.id,
       version: awsCausesVersion,
       object: toAwsResource(view.evidence, view.ref),
-      cause: { id: rule.id, title: rule.title },
+      cause: { id: rule.id, title: pastSummary ? `${nameResource(view.ref)} ${pastSummary}` : rule.title },
       confidence: confidences[confidence],
-      evidence: evidence.map((message) => ({ from: logs.includes(message) ? `logs of ${label}` : label, message })),
+      evidence: evidence.map((message, index) => ({
+        from: logs.includes(message) ? `logs of ${label}` : label,
+        message,
+        ...(note && index === 0 && { note }),
+      })),
       facts,
       recommendations: [{ id: 'escalate', message: advice }],
       failureStats: { restarts: 0, longestGapSeconds: 0 },
@@ -68,8 +74,11 @@ const precedesFailure = (rule: AwsCause, view: AwsView, { earliest }: Onset): bo
   Boolean(rule.detect(getEarlierView(view, addSeconds(earliest, -leadSeconds))));
 
 /** Describes the state and history of each alarm. */
-export const describeAlarms = ({ alarms, alertedAt }: AwsEvidence): CitedLine[] =>
-  alarms.map(({ name, state, condition, history, unit }) => {
+export const describeAlarms = (evidence: AwsEvidence): CitedLine[] =>
+  evidence.alarms.map((alarm) => {
+    const { alertedAt } = evidence;
+    const { name, state, condition, history } = alarm;
+    const unit = findSeriesUnit(evidence, alarm);
     const [previous, last] = history.slice(-2).map(({ at }) => at);
     // An alarm can fire on missing data, and its last values then look healthy.
     const hasStopped =

@@ -91,12 +91,17 @@ export const formatRecent = (view: AwsView, key: string): string =>
 
 const defaultSamples = 6;
 
-/** Formats evenly spaced datapoints, including the first and the last. */
+/** Formats the first and the last datapoint, and the most unusual one of each equal period between them. */
 export function formatHistory(points: Datapoints, samples = defaultSamples, format = formatNumber): string {
   if (points.length === 0) return 'no datapoints';
-  const step = Math.ceil(points.length / (samples - 1));
+  const usual = median(points) ?? 0;
+  const inner = points.slice(1, -1);
+  const periods = Map.groupBy(inner, (_, index) => Math.floor((index * (samples - 2)) / inner.length));
+  const peaks = [...periods.values()].map((period) =>
+    period.toSorted((a, b) => Math.abs(a.value - usual) - Math.abs(b.value - usual)).at(-1),
+  );
   return points
-    .filter((_, index) => index % step === 0 || index === points.length - 1)
+    .filter((point, index) => index === 0 || index === points.length - 1 || peaks.includes(point))
     .map(({ at, value }) => `${format(value)} at ${at.slice(11, 16)}Z`)
     .join(', ');
 }

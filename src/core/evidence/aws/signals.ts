@@ -3,6 +3,7 @@
 import type { Datapoints } from '../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { Signal, SignalRole } from '../../../contracts/aws/resource-types/resource-type.ts';
+import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant, secondsBetween, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { minLimitShare, type ObservationOf } from '../../../contracts/diagnosis/observation.ts';
 import { foldName } from '../../alerts/labels.ts';
@@ -163,7 +164,39 @@ function compareSignal(view: MetricsView, name: string, signal: Signal | undefin
   const clear = isCurrent ? findClearMove(series) : undefined;
   if (clear && (clear.since >= start || !isAlerting)) return clear;
   const early = isCurrent ? findEarlyMove(fromStart, start, isAlerting) : undefined;
-  return early ?? clear ?? findWeakMove(series, start, isAlerting);
+  return early ?? clear ?? findWeakMove(series, start, isAlerting) ?? findEndedFailure(view, fromStart, start);
+}
+
+/** A count has ended once it is below this share of its peak. */
+const endedShare = 0.1;
+
+/**
+ * Finds failures that began so early that they are part of the usual values, and that have ended since `start`. Dead
+ * letters outlast their cause, so for those it does not matter when the failures ended.
+ */
+function findEndedFailure({ evidence }: MetricsView, series: Series, start: Instant): MovedSignal | undefined {
+  if (!isFailureRole(series.role)) return undefined;
+  const peak = Math.max(...series.points.map(({ value }) => value));
+  const points = series.points.slice(0, series.points.findLastIndex(({ value }) => value > endedShare * peak) + 1);
+  const [move, ended] = [findClearMove({ ...series, points }), findEnd(series, points)];
+  if (move === undefined || ended === undefined || move.since >= start) return undefined;
+  const hasDeadLetters = evidence.resources.some(
+    ({ ref, state }) =>
+      formatAwsRef(ref) === formatAwsRef(evidence.subject) &&
+      state.kind === awsKinds.queue &&
+      state.sourceQueues?.length,
+  );
+  return ended.at >= start || hasDeadLetters ? { ...move, ended, isWorse: false, isWeak: true } : undefined;
+}
+
+/** Finds the failures of a resource that have ended last, unless its metrics show that it still fails. */
+export function findPastFailure(
+  signals: readonly MovedSignal[],
+): (Pick<MovedSignal, 'since'> & { endedAt: Instant }) | undefined {
+  const failures = signals.filter(({ role, before, after }) => isFailureRole(role) && after > before);
+  if (signals.some(isSymptom) || failures.some(({ ended }) => !ended?.hasData)) return undefined;
+  const periods = failures.flatMap(({ since, ended }) => (ended ? { since, endedAt: ended.at } : []));
+  return periods.sort((a, b) => secondsBetween(a.endedAt, b.endedAt))[0];
 }
 
 /** Says when a metric left the level of a move, or when its series stopped. */

@@ -1,9 +1,10 @@
 // The units of CloudWatch metrics. `GetMetricData` returns none, so they come from the resource types and from alarms.
 
-import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
+import type { AwsAlarm, AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { MetricUnit } from '../../../contracts/aws/resource-types/resource-type.ts';
 import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { formatDuration } from '../../../contracts/common/time.ts';
 
 /** Matches the name of a metric that is a percentage. */
 export const percentageName = /Percent|Utilization|Pressure/;
@@ -76,4 +77,15 @@ export function formatMetricValue(owner: MetricOwner, key: string, value: number
     default:
       return `${formatNumber(value)} ${unit}`;
   }
+}
+
+/** Returns the unit of an alarm's series, if the alarm or the type of its resource states one. */
+export function findSeriesUnit(evidence: MetricOwner['evidence'], alarm: AwsAlarm): string | undefined {
+  const { unit, condition, metric, sources: [{ name = '', statistic = '' } = {}] = [] } = alarm;
+  // The condition of an expression begins with that expression, which need not have the unit of its metrics.
+  if (unit !== undefined || !metric || !condition.startsWith(`${name} `)) return unit;
+  if (statistic === 'Sum' || statistic === 'SampleCount') return `per ${formatDuration(metric.periodSeconds)}`;
+  const known = findUnit({ ref: evidence.subject as AwsRef, evidence }, name);
+  // These are the units of a sum, and not of its samples.
+  return known === 'count' || known === '/min' || known === 'capacity-units' ? undefined : known;
 }

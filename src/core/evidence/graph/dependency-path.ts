@@ -1,6 +1,7 @@
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { listDnsServices } from '../cluster/network/dns.ts';
 import { getServicesByName } from '../cluster/network/resolve.ts';
 import { getRouteBackends, listRoutesToService } from '../cluster/network/routes.ts';
 import {
@@ -28,7 +29,7 @@ export type DependencyPath = ReadonlyMap<string, { target: Target; object: KubeO
 
 /** Bounds the work in a namespace where everything calls everything. */
 const maxObjects = 200;
-/** The Service name is the same in every distribution, whichever server is behind it. */
+/** The name of the DNS Service in most distributions, whichever server is behind it. */
 export const clusterDns: Target = { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
 
 /**
@@ -92,11 +93,16 @@ export const listCalledServices = memoizeByState((cluster, workload: KubeObject)
       return destination.to === 'service' ? destination.service.metadata : destination;
     }),
     ...listTracedCalls(cluster, workload).map(parseCallee),
-    ...(failsToResolveNames(cluster, workload) ? [clusterDns] : []),
+    ...(failsToResolveNames(cluster, workload) ? listResolvers(cluster) : []),
   ].map(({ namespace = workload.metadata.namespace, name }) => findService(cluster, namespace, name));
   // The peers of a replicated server call each other through its own Service.
   return called.filter((item) => !('metadata' in item && selectsWorkload(item, result.view)));
 });
+
+function listResolvers(cluster: ClusterState): Pick<Target, 'namespace' | 'name'>[] {
+  const services = listDnsServices(cluster);
+  return services.length > 0 ? services.map(({ metadata }) => metadata) : [clusterDns];
+}
 
 const groupByCaller = memoizeByObject((calls: readonly TraceEdge[]) => Map.groupBy(calls, getCallerName));
 

@@ -1,8 +1,9 @@
 import { LRUCache } from 'lru-cache';
-import { compileTrustedPattern, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { parseJsonLogLine, unwrapJsonRecord } from './json-line.ts';
 import { detectLogLevel, findLevelName, isFatalLevel, type LogLevel } from './level.ts';
+import { shortenQuote } from './quote.ts';
 import { parseLogTimestamp } from './timestamps.ts';
 
 /** A log line together with its stack trace or other continuation lines. */
@@ -149,16 +150,9 @@ export const maxMessageChars = 300;
 export function summarizeEntry({ line, exception }: LogEntry): string {
   // The other fields of a structured line can push its message and its error past the limit.
   const first = line.length > maxMessageChars ? unwrapJsonRecord(line.trim(), maxMessageChars) : line.trim();
-  if (exception === undefined || first.includes(exception)) return shorten(first);
+  if (exception === undefined || first.includes(exception)) return shortenQuote(first, maxMessageChars, 'start');
   const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
-  return truncateText(`${prefix}${exception}`, maxMessageChars);
-}
-
-/** A wrapped error has its innermost reason at the end, so the middle of a long line is left out. */
-function shorten(line: string): string {
-  if (line.length <= maxMessageChars) return line;
-  const end = ` … ${line.slice(-maxMessageChars / 3)}`;
-  return line.slice(0, maxMessageChars - end.length) + end;
+  return prefix + shortenQuote(exception, maxMessageChars - prefix.length, 'start');
 }
 
 const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;

@@ -1,6 +1,6 @@
 import { isRecord, tryParseJson } from '../../../contracts/common/json.ts';
-import { truncateMiddle } from '../../../contracts/common/text.ts';
 import { isFatalLevel, type LogLevel, parseLogLevel } from './level.ts';
+import { shortenQuote } from './quote.ts';
 
 /** The fields of a structured log line that diagnosis uses. */
 export interface JsonLogLine {
@@ -102,7 +102,7 @@ export function unwrapJsonRecord(line: string, maxLength = 300): string {
   if (fields === undefined || distinct.length === 0) return line;
 
   const [prefix, suffix] = [line.slice(0, start), isRecord(whole) ? line.slice(end) : ''];
-  const message = truncateMiddle(prefix + distinct.join(': '), maxLength - ' … '.length);
+  const message = shortenQuote(prefix + distinct.join(': '), maxLength);
   const shown: string[] = [];
   const format = (details: readonly string[]) =>
     `${message}${details.length ? ` (${details.join(' ')})` : ''}${suffix}`;

@@ -3,30 +3,12 @@ import { parseLoggedAddress } from './address.ts';
 import { type LogEntry, pythonTraceback } from './entries.ts';
 import { isDependencySignal } from './resolved.ts';
 import type { ErrorSignature, LogSignal, LogSignalKind } from './signal.ts';
-import {
-  applicationSignatures,
-  crashSignatures,
-  failedRequestSignatures,
-  genericConfigurationSignatures,
-} from './signatures/application.ts';
-import { authSignatures } from './signatures/auth.ts';
-import { dataStoreSignatures } from './signatures/data-stores.ts';
-import { localizedSignatures } from './signatures/localized.ts';
-import { genericConnectionSignatures, networkSignatures } from './signatures/network.ts';
+import { crashSignatures, failedRequestSignatures } from './signatures/application.ts';
+import { networkSignatures } from './signatures/network.ts';
+import { orderedSignatures } from './signatures/registry.ts';
 
 /** A single occurrence of a log signal, before aggregation. */
 export type LogMatch = Omit<LogSignal, 'line' | 'count' | 'fromEnd'>;
-
-/** Most specific first: error responses from a dependency, then connection failures, then local errors. */
-const orderedSignatures: readonly ErrorSignature[] = [
-  ...authSignatures,
-  ...dataStoreSignatures,
-  ...networkSignatures,
-  ...applicationSignatures,
-  ...genericConnectionSignatures,
-  ...genericConfigurationSignatures,
-  ...localizedSignatures,
-];
 
 /** Lines that contain error keywords but do not report an error. */
 const harmless = new RegExp(

@@ -1,6 +1,7 @@
 import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '../../../contracts/common/time.ts';
 import { citeObject, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { cutAroundReason } from '../logs/quote.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { compareStrings } from './cluster-state.ts';
 import { memoizeByObject } from './list-cache.ts';
@@ -131,9 +132,10 @@ export function normalizeEvent(event: KubeEvent): NormalizedEvent {
   };
 }
 
-/** Shortens a long message in the middle, because a wrapped error ends with its cause. */
-export const shortenMessage = (message: string): string =>
-  message.length <= 500 ? message : `${message.slice(0, 250)} ... ${message.slice(-245)}`;
+const maxMessageLength = 500;
+
+/** Shortens the message of an event or a status. */
+export const shortenMessage = (message: string): string => cutAroundReason(message, maxMessageLength);
 
 /** Quotes an event as evidence. */
 export const toEventEvidence = ({ from, reason, count, message }: NormalizedEvent) => ({

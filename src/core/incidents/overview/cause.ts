@@ -1,7 +1,7 @@
 import { listChangeFacts, listDiffLines } from '../../../contracts/changes/report.ts';
 import { describeChange, type Wording } from '../../../contracts/changes/sentence.ts';
 import { nameResource } from '../../../contracts/common/resource.ts';
-import { addPeriod, toSentence, truncateMiddle, truncateText } from '../../../contracts/common/text.ts';
+import { addPeriod, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute, type Instant } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine, EvidenceLine, FailedRead } from '../../../contracts/diagnosis/evidence.ts';
@@ -12,6 +12,7 @@ import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts'
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
+import { shortenQuote } from '../../evidence/logs/quote.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import type { OverviewFacts } from './facts.ts';
 
@@ -27,12 +28,12 @@ const roundTimes = (text: string): string =>
   text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
 
 /** Shortens a quoted text for an overview. */
-export const excerpt = (text: string): string => truncateMiddle(roundTimes(text), maxQuoteLength);
+export const excerpt = (text: string): string => shortenQuote(roundTimes(text), maxQuoteLength);
 
 /** Removes the timestamp of a log line. A line that was summarized is not cut again, which could remove its reason. */
 export function excerptLog(line: string): string {
   const text = unwrapJsonRecord(line, maxQuoteLength).replace(logHeader, '');
-  return truncateMiddle(roundTimes(text), maxMessageChars);
+  return shortenQuote(roundTimes(text), maxMessageChars);
 }
 
 /** What decides how a finding is worded. */
@@ -157,7 +158,7 @@ function describeFact({ ref, message }: EvidenceLine): string {
   if (ref?.type !== 'object') return toSentence(text);
   const subject = `${ref.kind} ${ref.name}`;
   // An object's state is written without a subject.
-  if (/^(?:is|was|has|does) /.test(message)) return `${subject} ${text}`;
+  if (/^(?:is|was|has|does|works) /.test(message)) return `${subject} ${text}`;
   const needsSubject =
     !podKinds.includes(ref.kind) && ![subject, ref.name].some((start) => message.startsWith(`${start} `));
   return needsSubject ? `${subject}: ${text}` : toSentence(text);

@@ -13,7 +13,7 @@ import {
 import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { isSymptomOnly } from '../../diagnosis/hypothesis.ts';
-import { findEnd, getRelevance, screenSize } from '../../diagnosis/observations.ts';
+import { findEnd, findNewError, getRelevance, reportsFailedCheck, screenSize } from '../../diagnosis/observations.ts';
 import { isDecisive } from '../../diagnosis/result.ts';
 import { maskVariableWords } from '../../platform/common/variable-words.ts';
 import { excerpt, excerptLog, listsChangesOnly } from './cause.ts';
@@ -48,29 +48,35 @@ export function describeObservations(
 ): SeenText {
   const {
     findings: [finding],
-    observations = [],
     starting,
   } = diagnosis;
+  const observations = keepOneFailedCheck(diagnosis.observations ?? []);
   const added = omitRepetitions(observations, screen);
+  const error = findNewError(observations, finding ? [finding.object, ...finding.affected] : []);
+  /** Fills the screen. The last place goes to the error of the failing resource, if that has no earlier one. */
+  function fill(items: readonly Observation[], headline?: Observation): string[] {
+    const top = items.filter((item) => item !== headline).slice(0, screenSize);
+    const isMissing = error && error !== headline && added.includes(error) && !top.includes(error);
+    return toLines(isMissing ? [...top.slice(0, screenSize - 1), error] : top, screen);
+  }
   if (finding && saysWhy(finding)) {
     const { reason: reasons = [], lead: leads = [] } = Object.groupBy(added, getRelevance);
     const bestOfOtherType = leads.find(({ type }) => type !== leads[0]?.type);
     const top = leads.filter((item, index) => index < maxLeadsBesideCause || item === bestOfOtherType);
-    return { seen: toLines([...reasons, ...top].slice(0, screenSize), screen) };
+    return { seen: fill([...reasons, ...top]) };
   }
   const hasHeadline = screen.hasHeadline && (finding ? namesNoCause(finding) : !starting);
   // A finding that only lists changes does not say how anything fails, or that it still does.
   const hasSymptom = finding !== undefined && !listsChangesOnly(finding);
   const best = hasSymptom ? observations.find((item) => addsToSymptom(item, screen)) : added[0];
-  if (!hasHeadline || best === undefined || getRelevance(best) === 'context')
-    return { seen: toLines(added.slice(0, screenSize), screen) };
+  if (!hasHeadline || best === undefined || getRelevance(best) === 'context') return { seen: fill(added) };
   const end = hasSymptom ? undefined : describeEnd(observations);
   return {
     headline: [addPeriod(`${best.resource.name}: ${toText(best, screen)}`), end].filter(Boolean).join(' '),
     repeated: screen.shown.filter(
       ({ message }) => isStatedIn(message, best) && hasWordsOf(formatObservation(best), message),
     ),
-    seen: toLines(added.filter((item) => item !== best).slice(0, screenSize), screen),
+    seen: fill(added, best),
   };
 }
 
@@ -107,10 +113,27 @@ function describeEnd(observations: readonly Observation[]): string | undefined {
   return end && `No new error was seen after ${formatTime(end.at)}.`;
 }
 
-function omitRepetitions(observations: readonly Observation[], { shown, canQuote }: Screen): Observation[] {
+/** Returns the message of an event or a check that says that its resource is not ready or fails a health check. */
+const getCheckMessage = (item: Observation): string | undefined =>
+  'message' in item && (reportsFailedCheck(item.message) || item.message.includes('running but not ready'))
+    ? item.message
+    : undefined;
+
+/** A platform reports one failing health check in several ways. The longest report has the answer to the check. */
+function keepOneFailedCheck(observations: readonly Observation[]): Observation[] {
+  const getLength = (item: Observation) => getCheckMessage(item)?.length ?? 0;
+  const reports = observations.filter(getCheckMessage).sort((a, b) => getLength(b) - getLength(a));
+  const isBest = (item: Observation) =>
+    reports.find(({ resource }) => isSameResource(resource, item.resource)) === item;
+  return observations.filter((item) => !reports.includes(item) || isBest(item));
+}
+
+function omitRepetitions(observations: readonly Observation[], { shown, subject, canQuote }: Screen): Observation[] {
+  const showsFailedCheck = shown.some(({ ref, message }) => ref?.type !== 'log' && reportsFailedCheck(message));
   return observations.filter((item, index) => {
     // Without its message, a check says nothing.
     if (!canQuote && item.type === 'check') return false;
+    if (showsFailedCheck && item.resource.name === subject?.name && getCheckMessage(item)) return false;
     // A later check can have read another value than the finding quotes, and both would read as a contradiction.
     const isMeasured =
       item.type === 'signal' &&

@@ -162,10 +162,12 @@ function describeUnknownCause({ incident, canQuote }: OverviewFacts, headline: s
   if (gap === undefined || !incident.reason.includes(gap.reason))
     return explainWith(headline ? `${headline} ${ending}` : ending);
   const { object, symptoms } = parseUnexplainedGap(gap);
-  // The only symptom of an AWS resource is its alert.
+  // The only symptom of an AWS resource is its alert, which does not show that the resource is unhealthy.
+  const hasSymptoms = !isAwsResource(object);
   const evidence: Exhibit[] =
-    canQuote && !isAwsResource(object) ? [{ type: 'fact', caption: toSentence(excerpt(symptoms)), lines: [] }] : [];
+    canQuote && hasSymptoms ? [{ type: 'fact', caption: toSentence(excerpt(symptoms)), lines: [] }] : [];
   if (headline) return explainWith(`${headline} No cause was found.`, evidence);
+  if (!hasSymptoms) return explainWith(`No cause was found for the alert on ${nameResource(object)}.`);
   return explainWith(`${nameResource(object)} is unhealthy, and no cause was found.`, evidence);
 }
 

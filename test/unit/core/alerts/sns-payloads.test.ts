@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { previewPayload, redactPayload } from '../../../../src/core/alerts/parse-delivery.ts';
+import { parseDelivery, previewPayload, redactPayload } from '../../../../src/core/alerts/parse-delivery.ts';
 import { encodeJson, readPayload } from '../../../support/builders/alert-payloads.ts';
 
 const topic = 'arn:aws:sns:eu-central-1:123456789012:alarms';
@@ -29,4 +29,12 @@ test.each([
     expect(text).not.toContain(id);
     expect(text).not.toContain(token);
   }
+});
+
+test('an alarm without an ARN has the Region of its topic', () => {
+  const alarm = { AlarmName: 'errors', NewStateValue: 'ALARM', AWSAccountId: '123456789012', Region: 'EU (Frankfurt)' };
+  const bytes = encodeJson({ Type: 'Notification', TopicArn: topic, Message: JSON.stringify(alarm) });
+  const receivedAt = '2026-03-01T08:01:00.000Z';
+  const { alerts } = parseDelivery({ source: 'cloudwatch', bytes, contentType: 'text/plain', receivedAt });
+  expect(alerts).toMatchObject([{ resource: { region: 'eu-central-1' } }]);
 });

@@ -142,7 +142,7 @@ describe('the headline without a cause', () => {
     const { overview, text, fixes } = await show(name, ...edits);
     expect(overview.why).toMatch(headline);
     expect(overview.why.includes('seems to have ended')).toBe(hasEnded);
-    expect(text).not.toMatch(/is unhealthy|has fired for it/);
+    expect(text).not.toMatch(/is unhealthy|for its alert/);
     expect(fixes).toEqual([]);
   });
 });
@@ -173,4 +173,147 @@ test.each([
 ])('a custom metric whose alarm has %s is shown as %s', async (fields, value) => {
   const { text } = await show('lockouts-after-release', ['"Statistic":"Sum"', fields]);
   expect(text).toMatch(new RegExp(`Lockouts.* to ${value} at`));
+});
+
+const setLog =
+  (group: string, message: string, ...secondsAgo: number[]): Edit =>
+  ({ account }) => {
+    const events = secondsAgo.map((seconds) => ({
+      group,
+      message,
+      timestamp: Date.parse(account.at) - 1000 * seconds,
+    }));
+    account.operations.FilterLogEvents.events = events;
+  };
+
+describe('a new error of a service whose tasks fail their health check', () => {
+  const group = '/ecs/mail-app-prod';
+  const missing = /HOOK_ENCRYPTION_KEY is missing/;
+
+  test.each<[string, RegExp, ...Edit[]]>([
+    ['after a release', missing],
+    ['if it was logged only once', /signing key/, setLog(group, 'FATAL no signing key was configured', 200)],
+    [
+      'among more frequent errors',
+      /relation "hooks" does not exist/,
+      setLog(group, 'ERROR: relation "hooks" does not exist', 30, 60, 90, 120, 150),
+      addErrors(group, ...noise),
+      ['Task failed ELB health checks', 'Task failed container health checks'],
+    ],
+    ['without a recent release', missing, ['1772351220', '1771951220']],
+  ])('is shown %s, and the health check takes one place', async (_, error, ...edits) => {
+    const { text, fixes } = await show('release-needs-a-new-secret', ...edits);
+    expect(text).toMatch(error);
+    expect(text.match(/^(?:Why|Evidence|Seen): .*health check.*/gim)).toEqual([expect.stringContaining('[500]')]);
+    expect(text).toMatch(/mail-app-prod:40 still serves/);
+    expect(fixes.filter((fix) => !fix.startsWith('change.revert'))).toEqual([]);
+  });
+
+  test.each([
+    ['failing', 'the earlier task still runs', '"rolloutState":"COMPLETED","runningCount":1'],
+    ['onset', 'earlier tasks fail too', '"rolloutState":"COMPLETED","runningCount":1,"failedTasks":2'],
+  ])('gives the release the reason "%s" if %s', async (reason, _, earlier) => {
+    const { result } = await show('release-needs-a-new-secret', [
+      '"rolloutState":"COMPLETED","runningCount":1',
+      earlier,
+    ]);
+    expect(result.findings[0]?.analysis.suspects).toMatchObject([{ reason }]);
+  });
+});
+
+describe('a long error', () => {
+  const role = 'arn:aws:sts::111122223333:assumed-role/shop-production-auditor-ServiceRole-1X9QK2LM7TB4Z/shop-auditor';
+  const words = (count: number) => 'while the nightly export of the audit trail was running, '.repeat(count);
+
+  test.each([
+    [
+      'not authorized to perform: s3:GetObject on resource: "arn:aws:s3:::shop-private-config',
+      `ERROR could not load the settings: AccessDenied: User: ${role} is not authorized to perform: s3:GetObject on resource: "arn:aws:s3:::shop-private-config/auditor/settings.json" because no identity-based policy allows it (Service: Amazon S3; Status Code: 403; Request ID: 4442587FB7D0A2F9)`,
+    ],
+    [
+      'not authorized to perform: kms:Decrypt',
+      `ERROR Invoke Error ${JSON.stringify({ errorType: 'Error', errorMessage: `${words(1)}user ${role} is not authorized to perform: kms:Decrypt on the key, ${words(4)}` })}`,
+    ],
+    ['no space left on device', `ERROR ${words(4)}write /tmp/export.csv: no space left on device, ${words(3)}`],
+    [
+      'password authentication failed for user "audit"',
+      `ERROR ${words(12)}password authentication failed for user "audit"`,
+    ],
+  ])('keeps "%s"', async (decisive, line) => {
+    expect((await show(deadLetters, addErrors('/aws/lambda/auditor', line))).text).toContain(decisive);
+  });
+});
+
+describe('errors that have ended', () => {
+  const outage = 'dead-letters-after-an-outage';
+  const group = '/aws/lambda/webhook-handler';
+  const moveBack = (minutes: number): Edit[] => [
+    ['"minutesAgo":[65,10]', `"minutesAgo":[${65 + minutes},${10 + minutes}]`],
+    ({ account }) => {
+      for (const line of account.operations.FilterLogEvents.events) line.timestamp -= 60_000 * minutes;
+    },
+  ];
+
+  test.each<[string, RegExp, string, ...Edit[]]>([
+    ['ten minutes ago', /503 Service Unavailable/, '07:51'],
+    ['35 minutes ago', /503 Service Unavailable/, '07:26', ...moveBack(25)],
+    [
+      'after timeouts, more than an hour ago',
+      /ETIMEDOUT/,
+      '06:51',
+      setLog(group, 'ERROR connect ETIMEDOUT crm.example.org:443', 610, 640, 700, 2000),
+      ...moveBack(60),
+    ],
+    [
+      'and name no dependency',
+      /TypeError/,
+      '07:51',
+      setLog(group, 'ERROR TypeError: slot is undefined', 610, 640, 700),
+    ],
+    ['although no metric counts them', /503 Service Unavailable/, '07:50', setLevel('Errors', 0)],
+  ])('%s are quoted with their end', async (_, error, end, ...edits) => {
+    const { text, fixes } = await show(outage, ...edits);
+    expect(text).toMatch(error);
+    expect(text).toContain(`ended at ${end} UTC`);
+    expect(text).not.toMatch(/is failing|does not answer|logged (?:\d+ times )?since/);
+    expect(fixes.filter((fix) => !fix.startsWith('sqs.redrive'))).toEqual([]);
+  });
+
+  test('are not assumed from a quiet log while the metric still counts errors', async () => {
+    const { overview } = await show(outage, ['"minutesAgo":[65,10]', '"minutesAgo":[65,0]']);
+    expect(overview.why).toContain('appointments.example.net is failing');
+  });
+});
+
+test.each<[string, ...Edit[]]>([
+  ['has not run for hours', ({ account }) => account.series.splice(0)],
+  ['does not say whether its last run failed', setLevel('Errors', { before: null, last15Minutes: null })],
+  ['works, and has an alert with data', ['No Data', 'Triggered'], ['No data on', 'Triggered on']],
+])('a function that %s is not called unhealthy', async (_, ...edits) => {
+  const { text, fixes } = await show('no-data-from-an-idle-function', ...edits);
+  expect(text).not.toContain('unhealthy');
+  expect(fixes).toEqual([]);
+});
+
+test.each<[string, ...Edit[]]>([
+  ['States.DataLimitExceeded'],
+  ['States.Timeout', ['States.DataLimitExceeded', 'States.Timeout']],
+  ['QuotaError', ['States.DataLimitExceeded', 'QuotaError']],
+])('the error %s that a service reports is not called an unknown reason', async (name, ...edits) => {
+  const { overview, text } = await show('state-output-too-large', ...edits);
+  expect(overview.why).toContain(name);
+  expect(text).toContain("'Parse'");
+  expect(text).not.toMatch(/unknown reason|what this log line means/);
+});
+
+test.each<[RegExp, ...Edit[]]>([
+  [/alarm vouchers-failed: .* per 5 min\).* 1 at 07:55Z/],
+  [
+    /alarm vouchers-failed: .* ms\).* 9000 at 06:\d\dZ/,
+    ['"MetricName":"Errors"', '"MetricName":"Duration"'],
+    ['"Statistic":"Sum"', '"Statistic":"Maximum"'],
+    setFunction('vouchers', 'Duration', step(200, 9000, 101, 96)),
+  ],
+])("an alarm's series keeps its peak and has a unit: %s", async (series, ...edits) => {
+  expect((await show('one-vendor-error', ...edits)).text).toMatch(series);
 });

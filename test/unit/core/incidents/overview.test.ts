@@ -63,6 +63,7 @@ const thrown = {
 const lambdaFinding = {
   object: { kind: awsKinds.function, name: 'api' },
   cause: { id: 'dependency.failing', title: 'Calls fail' },
+  affected: [],
   evidence: [
     { role: 'context', message: 'is active' },
     {
@@ -78,6 +79,7 @@ const change = toChangeView({ at, by: 'ada', object: orders, message: '', diff }
 const missingVariable = {
   object: orders,
   cause: { id: 'pod.variable-missing', title: 'Required environment variable is not set' },
+  affected: [],
   evidence: [{ role: 'suspect', message: 'a change', change }],
   actions: [{ message: 'Roll orders back', executable: true }],
 };
@@ -398,6 +400,7 @@ describe('what was seen', () => {
   const finding = (confidence: number, message: string) => ({
     object: cart,
     cause: { id: 'test', title: 'Broken' },
+    affected: [],
     confidence,
     evidence: [{ from: 'cart', message }],
     actions: [],

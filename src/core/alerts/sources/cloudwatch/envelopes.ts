@@ -48,6 +48,12 @@ const hint =
 /** An alarm as an EventBridge event, or the type of an SNS message that contains none. */
 export type AlarmMessage = { messageId: string | undefined } & ({ event: unknown } | { snsType: string });
 
+/** What the envelopes around a message say about it. */
+interface Carrier {
+  messageId?: string | undefined;
+  topicArn?: string | undefined;
+}
+
 /** The deepest real nesting is an alarm in an SNS message in an SQS record. */
 const maxEnvelopes = 3;
 
@@ -56,13 +62,11 @@ const maxEnvelopes = 3;
  *
  * @throws MendgateError `InvalidInput` if a message does not contain a valid alarm.
  */
-export function unwrapAlarms(payload: unknown, messageId?: string, depth = 0): AlarmMessage[] {
+export function unwrapAlarms(payload: unknown, { messageId, topicArn }: Carrier = {}, depth = 0): AlarmMessage[] {
   const fields = new Fields(payload);
   if (depth > maxEnvelopes) fields.reject('Message', 'has too many envelopes');
   if (depth === 0 && fields.list('Records').length > 0)
-    return fields
-      .list('Records')
-      .flatMap((record) => unwrapAlarms(record.at('Sns').value ?? record.value, undefined, 1));
+    return fields.list('Records').flatMap((record) => unwrapAlarms(record.at('Sns').value ?? record.value, {}, 1));
   if (fields.has('alarmData')) return [{ messageId, event: fromAlarmAction(fields) }];
   if (fields.text('detail-type')) return [{ messageId, event: payload }];
 
@@ -71,12 +75,13 @@ export function unwrapAlarms(payload: unknown, messageId?: string, depth = 0): A
     const id = fields.text('MessageId') ?? messageId;
     const snsType = fields.text('Type') ?? 'Notification';
     if (snsType !== 'Notification') return [{ messageId: id, snsType }];
-    return unwrapAlarms(typeof message === 'object' ? message : parseMessageBody(String(message ?? '')), id, depth + 1);
+    const body = typeof message === 'object' ? message : parseMessageBody(String(message ?? ''));
+    return unwrapAlarms(body, { messageId: id, topicArn: fields.text('TopicArn') ?? topicArn }, depth + 1);
   }
   if (depth === 0 && !fields.text('AlarmName', 'NewStateValue')) return [{ messageId, event: payload }];
   const alarm = Alarm.safeParse(payload);
   if (!alarm.success) throw toValidationError(alarm.error, hint);
-  return [{ messageId, event: toEventBridgeEvent(alarm.data) }];
+  return [{ messageId, event: toEventBridgeEvent(alarm.data, topicArn) }];
 }
 
 function fromAlarmAction(action: Fields): unknown {
@@ -99,7 +104,7 @@ function parseMessageBody(text: string): unknown {
   }
 }
 
-function toEventBridgeEvent(alarm: z.infer<typeof Alarm>): unknown {
+function toEventBridgeEvent(alarm: z.infer<typeof Alarm>, topicArn: string | undefined): unknown {
   const { AlarmArn: arn, Trigger: trigger } = alarm;
   const statistic = { Period: trigger?.Period, Stat: trigger?.ExtendedStatistic || trigger?.Statistic };
   const queries = trigger?.MetricName
@@ -109,8 +114,9 @@ function toEventBridgeEvent(alarm: z.infer<typeof Alarm>): unknown {
     source: 'aws.cloudwatch',
     'detail-type': 'CloudWatch Alarm State Change',
     account: alarm.AWSAccountId,
-    // The Region field contains a display name ("EU (Frankfurt)"), so take the code from the ARN.
-    region: arn?.split(':')[3],
+    // The Region field contains a display name ("EU (Frankfurt)"), so take the code from an ARN. An alarm can
+    // notify only a topic in its own Region.
+    region: (arn || topicArn)?.split(':')[3],
     resources: arn == null ? [] : [arn],
     detail: {
       alarmName: alarm.AlarmName,

@@ -22,6 +22,10 @@ import type { Derived, FixContext } from '../fix.ts';
 export interface AwsDetection {
   confidence: Grade;
   evidence: string[];
+  /** What Mendgate says about the first line of the evidence. */
+  note?: string | undefined;
+  /** Takes the place of the summary of the cause if the problem is over. */
+  pastSummary?: string | undefined;
   /** What a user should do. */
   advice: string;
 }

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isViolation } from '../../../../contracts/alerts/query.ts';
-import type { AwsEvidence } from '../../../../contracts/aws/evidence.ts';
+import type { AwsEvent, AwsEvidence } from '../../../../contracts/aws/evidence.ts';
 import type { AwsStateOf } from '../../../../contracts/aws/resources.ts';
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
@@ -14,6 +14,7 @@ import {
   listRelated,
 } from '../../../evidence/aws/view.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
+import { reportsFailedCheck } from '../../observations.ts';
 import type { FixContext } from '../fix.ts';
 import { type AwsCause, canExhaust, defineAwsCause, editsSetting, saturationPercent } from './define.ts';
 import { countTargets } from './load-balancers.ts';
@@ -25,8 +26,35 @@ type Service = AwsView<AwsStateOf<'service'>>;
 export const taskFailure = /^Task stopped/;
 /** Matches the event of a task that AWS stopped for reasons of its own, such as the price of Spot capacity. */
 export const taskInterruption = /^Task interrupted/;
+/** Matches an event of the scheduler, which begins with the service. */
+export const schedulerEvent = /^\(service /;
 const pullFailure = /CannotPullContainer/;
-const describeTasks = ({ state }: Service): string => `${state.running} of ${state.desired} tasks are running`;
+const describeTasks = ({ state: { running, desired } }: Service): string =>
+  running > desired
+    ? `${running} tasks are running, and the desired count is ${desired}`
+    : `${running} of ${desired} tasks are running`;
+
+/** Finds an earlier deployment whose tasks run and have not failed, while those of the latest one have. */
+export function findWorkingDeployment({ state }: Service): Service['state']['deployments'][number] | undefined {
+  const [latest, ...earlier] = state.deployments;
+  return latest?.failed ? earlier.find(({ running, failed }) => running > 0 && failed === 0) : undefined;
+}
+
+/** Says that the failure of new tasks leaves the earlier ones at work. */
+function describeEarlierTasks(view: Service): string | undefined {
+  const earlier = findWorkingDeployment(view);
+  if (earlier === undefined) return undefined;
+  const isServing = listRelated(view, 'targetGroup').some(({ state }) => countTargets(state, 'healthy') > 0);
+  const name = earlier.taskDefinition.split('/').at(-1);
+  const tasks = earlier.running === 1 ? '1 task' : `${earlier.running} tasks`;
+  return `the earlier task definition ${name} still ${isServing ? 'serves' : 'runs'} with ${tasks}`;
+}
+
+/** The event of a task says only that it has failed a health check. That of the scheduler has the answer to the check. */
+function findCheckResult(view: Service, stop: AwsEvent | undefined): AwsEvent | undefined {
+  if (stop === undefined || !reportsFailedCheck(stop.message)) return undefined;
+  return findRecent(view, 'events', schedulerEvent).find(({ message }) => reportsFailedCheck(message));
+}
 
 /** Whether all tasks run, no deployment is in progress and no target is unhealthy. */
 export function isSteady(view: Service): boolean {
@@ -66,7 +94,7 @@ const minRepeatedEvents = 3;
 
 /** Creates a rule for a failure that ECS reports. An event that the service got over counts only if it began the alert. */
 const defineEventRule = (
-  names: Pick<AwsCause, 'id' | 'title' | 'summary' | 'isProducedBy'>,
+  { pastSummary, ...names }: Pick<AwsCause, 'id' | 'title' | 'summary' | 'isProducedBy'> & { pastSummary?: string },
   pattern: RegExp,
   advice: string,
   isSymptom = false,
@@ -84,11 +112,18 @@ const defineEventRule = (
       // One stop without a known reason can be an effect of what the alert is about, such as a saturated CPU.
       const first = isSymptom ? undefined : events.find(({ at }) => isAtAlertStart(view.evidence, at));
       if (!isOngoing && first === undefined) return undefined;
-      const quoted = [...new Set([first ?? [], events].flat())].slice(0, 2).map(formatEvent);
+      const best = isSymptom ? findCheckResult(view, events[0]) : first;
+      const quoted = [...new Set([best ?? [], events].flat())].slice(0, 2).map(formatEvent);
       const evidence = isOngoing
         ? quoted.toSpliced(1, 0, describeTasks(view))
         : [...quoted, `${describeTasks(view)} now, but ECS reported this in the minutes in which the alert began`];
-      return { confidence: isSymptom ? 'possible' : isOngoing ? 'confirmed' : 'likely', evidence, advice };
+      return {
+        confidence: isSymptom ? 'possible' : isOngoing ? 'confirmed' : 'likely',
+        evidence,
+        note: describeEarlierTasks(view),
+        pastSummary: isOngoing ? undefined : pastSummary,
+        advice,
+      };
     },
   });
 
@@ -184,6 +219,7 @@ export const ecsCauses = [
       id: 'ecs.image-pull-failed',
       title: 'CannotPullContainerError: ECS cannot pull the image',
       summary: 'cannot start tasks because their image cannot be pulled',
+      pastSummary: 'could not start tasks because their image could not be pulled',
       isProducedBy: canBreakPull,
     },
     pullFailure,
@@ -194,6 +230,7 @@ export const ecsCauses = [
       id: 'ecs.tasks-unplaceable',
       title: 'ECS cannot place tasks',
       summary: 'has no capacity on which to place its tasks',
+      pastSummary: 'had no capacity on which to place its tasks',
       isProducedBy: (field) => !editsSetting(field, 'image', 'env', 'secrets', 'command', 'entryPoint'),
     },
     /unable to place a task/,
@@ -204,6 +241,7 @@ export const ecsCauses = [
       id: 'ecs.out-of-memory',
       title: 'OutOfMemoryError: ECS tasks exceed their memory',
       summary: 'has tasks that are killed because they use too much memory',
+      pastSummary: 'had tasks that were killed because they used too much memory',
       isProducedBy: canExhaust('memory'),
     },
     /OutOfMemory/,

@@ -3,6 +3,7 @@ import { listKnown } from '../../../actions/edit.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { isNodeReady, listDrainablePods } from '../../../actions/objects/disruption.ts';
 import { canAcceptPods } from '../../../actions/objects/nodes.ts';
+import { listStuckPods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
 import { isConditionTaint } from '../../../evidence/cluster/scheduling/taints.ts';
@@ -60,6 +61,8 @@ function findFaultyNode({ analysis, cluster, hasSameCause }: FixContext) {
   const node = readObject(cluster, analysis.object, Node);
   const pods = listDrainablePods(cluster, analysis.object.name);
   if (node === undefined || pods === undefined) return undefined;
+  // The pods that a drain evicts would get stuck like those before them.
+  if (!isNodeReady(node) && listStuckPods(cluster, node.metadata.name).length > 0) return undefined;
   const nodes = listKnown(cluster, 'Node', undefined);
   // A fault on several nodes, and on more than a third of them, suggests a common cause.
   return nodes.filter(hasSameCause).length > Math.max(1, nodes.length / 3) ? undefined : { node, pods };

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
+import { describeTermination, isStuckTerminating } from '../../../evidence/cluster/pods/terminating.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { isOwner, workloadSelectsPod } from '../../../evidence/cluster/workloads/ownership.ts';
@@ -10,9 +10,6 @@ import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
-
-/** Measured from `deletionTimestamp`, which already includes the grace period. */
-const overdueSeconds = 120;
 
 const listTerminatingPods = memoizeByObject((pods: readonly Pod[]): readonly Pod[] =>
   pods.filter((pod) => pod.metadata.deletionTimestamp),
@@ -31,8 +28,7 @@ export const stuckTerminating = defineCause({
     const listed = cluster.list('Pod', candidate.metadata.namespace);
     if (listed.is === 'unknown') return { is: 'healthy' };
     const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
-      (pod) =>
-        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > overdueSeconds && belongsTo(pod, candidate),
+      (pod) => isStuckTerminating(pod, cluster.at) && belongsTo(pod, candidate),
     );
     const [first] = stuck;
     if (first === undefined) return { is: 'healthy' };
@@ -48,7 +44,7 @@ export const stuckTerminating = defineCause({
     const evidence: Evidence[] = [
       {
         from: citeObject(first),
-        message: `deletion overdue since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
+        message: `${describeTermination(first, cluster.at)}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
       },
       ...(failureEvent === undefined
         ? []

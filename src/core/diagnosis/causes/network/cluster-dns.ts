@@ -77,6 +77,7 @@ export const dnsLookupsFailing = defineCause({
   id: 'cluster-dns.lookups-failing',
   title: 'Cluster DNS lookups are failing',
   summary: "fails to answer the cluster's DNS lookups",
+  assumes: 'affects-every-pod',
   kinds: ['Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod'],
   facts: { loop: z.boolean() },

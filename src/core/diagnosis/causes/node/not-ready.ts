@@ -21,6 +21,7 @@ import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
+import { describeBlockedPods } from './blocked-pods.ts';
 import { getNotReadyReason, type NotReadyReason } from './readiness.ts';
 
 /** Detects a node without pod networking. A finding on the plugin's DaemonSet takes precedence as the root cause. */
@@ -127,6 +128,7 @@ export const nodeNotReady = defineCause({
       confidence: 'confirmed',
       evidence: [
         { from: citeObject(view.candidate), message: readiness.message },
+        ...describeBlockedPods(cluster, view.name),
         ...describeNodePods(cluster, view.name),
       ],
       facts: {},
@@ -177,6 +179,7 @@ export const runtimeDown = defineCause({
       confidence: 'confirmed',
       evidence: [
         { from: citeObject(view.candidate), message: readiness.message },
+        ...describeBlockedPods(cluster, view.name),
         ...gcFailures,
         ...describeNodePods(cluster, view.name),
       ],

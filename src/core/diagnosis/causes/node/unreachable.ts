@@ -1,6 +1,6 @@
 import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
-import { describeNodePods, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
+import { describeNodePods, listPodsOnNode, listStuckPods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { createFinding, type Evidence } from '../../../evidence/finding.ts';
@@ -9,6 +9,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
+import { adviseOnBlockedPods, describeBlockedPods } from './blocked-pods.ts';
 import { getNotReadyReason } from './readiness.ts';
 
 /** Evidence that distinguishes a host outage from a stopped kubelet. */
@@ -79,20 +80,20 @@ export const hostDown = defineCause({
     if (notReady?.cause !== 'unreachable') return { is: 'healthy' };
     const hostStatus = getHostStatus(cluster, view.node);
     if (hostStatus.host !== 'down') return { is: 'healthy' };
+    const blocked = adviseOnBlockedPods(cluster, view.name);
+    const removal = ', or delete the Node if the host was removed permanently';
     return createFinding({
       view: view.candidate,
       confidence: 'confirmed',
       evidence: [
         { from: citeObject(view.candidate), message: notReady.message },
+        ...describeBlockedPods(cluster, view.name),
         ...hostStatus.evidence,
         ...describeNodePods(cluster, view.name),
       ],
       facts: {},
       recommendations: [
-        {
-          id: 'escalate',
-          message: `Start the host of ${view.name}, or delete the Node if the host was removed permanently`,
-        },
+        { id: 'escalate', message: `Start the host of ${view.name}${blocked ? `. ${blocked}` : removal}` },
       ],
     });
   }),
@@ -118,21 +119,24 @@ export const kubeletStopped = defineCause({
       hostStatus.host === 'up'
         ? `Restart the kubelet on ${name} and check its logs. The host is up`
         : `Log in to ${name}, restart the kubelet and check its logs. If you cannot connect, the host or its network is down`;
+    const blocked = adviseOnBlockedPods(cluster, name);
+    const drain = {
+      id: 'node.drain' as const,
+      message: `Drain ${name} if it does not recover. Do not force-delete StatefulSet pods until the host is confirmed to be off`,
+    };
     return createFinding({
       view: view.candidate,
       confidence: 'confirmed',
       evidence: [
         { from: citeObject(view.candidate), message: notReady.message },
+        ...describeBlockedPods(cluster, view.name),
         ...hostStatus.evidence,
         ...describeNodePods(cluster, name),
       ],
       facts: {},
       recommendations: [
-        { id: 'escalate', message: advice },
-        {
-          id: 'node.drain',
-          message: `Drain ${name} if it does not recover. Do not force-delete StatefulSet pods until the host is confirmed to be off`,
-        },
+        { id: 'escalate', message: blocked ? `${advice}. ${blocked}` : advice },
+        ...(listStuckPods(cluster, name).length > 0 ? [] : [drain]),
       ],
     });
   }),

@@ -4,8 +4,10 @@ import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { Evidence } from '../../finding.ts';
 import { compareStrings } from '../../state/cluster-state.ts';
 import { parsePods } from '../../state/parse.ts';
-import type { ClusterState, UnknownResult } from '../../types.ts';
+import { type ClusterState, collectedNamespaces, type UnknownResult } from '../../types.ts';
 import { isActivePod, isReady } from '../pods/pod-state.ts';
+import { isStuckTerminating } from '../pods/terminating.ts';
+import { listPvcReferences } from '../storage/pvcs.ts';
 import { getController, hasFailed } from '../workloads/ownership.ts';
 
 interface NodePods {
@@ -36,6 +38,23 @@ export function listPodsOnNode(cluster: ClusterState, node: string): NodePods | 
 /** Whether the pod is a DaemonSet pod or a static pod. These remain when a node is drained. */
 export const isDaemonOrStaticPod = (pod: Pod): boolean =>
   (pod.metadata.ownerReferences ?? []).some(({ kind }) => kind === 'DaemonSet' || kind === 'Node');
+
+/** Lists the pods whose deletion a node has not finished, apart from its daemons. Only its kubelet can finish that. */
+export function listStuckPods(cluster: ClusterState, node: string): Pod[] {
+  const listed = cluster.list('Pod', collectedNamespaces);
+  return (listed.is === 'found' ? parsePods(listed.objects).valid : []).filter(
+    (pod) => pod.spec.nodeName === node && isStuckTerminating(pod, cluster.at) && !isDaemonOrStaticPod(pod),
+  );
+}
+
+/**
+ * Whether the replacement of a pod waits until the pod is gone. A StatefulSet runs each name only once, and most volumes
+ * are attached to one node at a time.
+ *
+ * @see https://kubernetes.io/docs/tasks/run-application/force-delete-stateful-set-pod/
+ */
+export const blocksReplacement = (pod: Pod): boolean =>
+  getController(pod)?.kind === 'StatefulSet' || listPvcReferences(pod).length > 0;
 
 const maxListedOwners = 4;
 

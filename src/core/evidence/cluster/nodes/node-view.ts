@@ -6,7 +6,7 @@ import { parseNodes } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
 import { ageSeconds, findCondition, isActivePod } from '../pods/pod-state.ts';
 import { isTerminationTaint } from '../scheduling/taints.ts';
-import { isDaemonOrStaticPod, listPodsOnNode } from './node-pods.ts';
+import { blocksReplacement, isDaemonOrStaticPod, listPodsOnNode, listStuckPods } from './node-pods.ts';
 
 /** The input of a node analyzer. Contains only values that are cheap to compute. */
 export interface NodeView {
@@ -40,7 +40,10 @@ export const forNode =
   };
 
 /** Whether the node is being deleted, is marked for termination, or is cordoned and drained. */
-function isBeingRemoved(cluster: ClusterState, { metadata, spec }: Node): boolean {
+function isBeingRemoved(cluster: ClusterState, { metadata, spec, status }: Node): boolean {
+  // A node that is down cannot finish its drain.
+  const isDown = findCondition(status?.conditions, 'Ready')?.status !== 'True';
+  if (isDown && listStuckPods(cluster, metadata.name).some(blocksReplacement)) return false;
   if (metadata.deletionTimestamp) return true;
   if (spec?.taints?.some(isTerminationTaint)) return true;
   // A control plane node is often cordoned permanently and must still be healthy.
