@@ -1,5 +1,5 @@
 import { listDiffLines } from '../../contracts/changes/report.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { describeMergedRules, type Finding, type SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
@@ -10,7 +10,6 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { shortenQuote } from '../../core/evidence/logs/quote.ts';
 import { type Block, type FormatOptions, toBlocks, withoutWrapping } from './screen.ts';
 import { humanizeTimes } from './time.ts';
 
@@ -104,7 +103,7 @@ const formatDiff = ({ change }: CitedLine): string[] => (change ? listDiffLines(
 const shortenMessage = (message: string): string =>
   message.length <= maxEvidenceLength
     ? message
-    : shortenQuote(message.replace(requestIdPattern, '').replace(/ ?\(\)/g, ''), maxEvidenceLength);
+    : truncateMiddle(message.replace(requestIdPattern, '').replace(/ ?\(\)/g, ''), maxEvidenceLength);
 
 const minOverlap = 40;
 /** Whether a message shares a long substring with an earlier line. */

@@ -60,12 +60,6 @@ const getRank = (observation: Observation): number => ranks.findIndex(([, test])
 /** Says what an observation adds to an alert. */
 export const getRelevance = (observation: Observation): Relevance => ranks[getRank(observation)]?.[0] ?? 'context';
 
-/** How Kubernetes, ECS and load balancers report that a health check has failed. */
-const failedCheck = /probe fail|failed (?:\w{1,20} )?health checks|\bis unhealthy in\b|\bfail the check\b/i;
-
-/** Whether a platform's message says that a health check fails. That shows how something fails, and not why. */
-export const reportsFailedCheck = (message: string): boolean => failedCheck.test(message);
-
 /**
  * Finds the most important new error of the first of some resources that has one.
  *

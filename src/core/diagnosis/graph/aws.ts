@@ -13,6 +13,7 @@ import { findCountEnd, listStartedTraffic } from '../../evidence/aws/omitted-cou
 import { findPastFailure, isAlertMetric, listMovedSignals, type MovedSignal } from '../../evidence/aws/signals.ts';
 import { formatMetricValue } from '../../evidence/aws/units.ts';
 import { type AwsView, findAwsView, isViewOf, listReached } from '../../evidence/aws/view.ts';
+import { reportsFailedCheck } from '../../evidence/failed-checks.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { isStackFrame, parseLogEntries } from '../../evidence/logs/entries.ts';
 import { foldEntries, type LogPattern } from '../../evidence/logs/pattern.ts';
@@ -25,7 +26,6 @@ import { limitGrade, maxGrades } from '../causes/confidence.ts';
 import { listStandingChanges } from '../changes/aws/changes.ts';
 import { listAwsChanges } from '../changes/aws/releases.ts';
 import { hasWord } from '../changes/field-weight.ts';
-import { reportsFailedCheck } from '../observations.ts';
 import { detectAwsCause, listEarlierProblems } from '../sources/aws.ts';
 import { type AwsComponent, isAwsComponent, listSymptoms } from './aws-component.ts';
 import { describeAwsCondition } from './aws-condition.ts';

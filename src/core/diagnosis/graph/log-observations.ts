@@ -2,7 +2,8 @@
 
 import type { ObservationOf } from '../../../contracts/diagnosis/observation.ts';
 import { citeQuery } from '../../../contracts/diagnosis/provenance.ts';
-import { ageSeconds, listContainers, type PodContainer } from '../../evidence/cluster/pods/pod-state.ts';
+import { hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
+import { ageSeconds, isReady, listContainers, type PodContainer } from '../../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { isFatal, isStackFrame, parseLogEntries } from '../../evidence/logs/entries.ts';
@@ -29,7 +30,12 @@ export function observeLogs(
 ): ObservationOf<'log'>[] {
   const resource = toTarget(view);
   const findPattern = ({ entry }: LogPattern) => patterns.find(({ templates }) => templates.has(toLogTemplate(entry)));
-  const observe = (pattern: DatedPattern) => observePattern(resource, pattern, { ...pattern, firstAt: pattern.since });
+  const observe = (pattern: DatedPattern) =>
+    observePattern(resource, pattern, {
+      ...pattern,
+      age: isOfFailedStart(pattern) ? 'new' : pattern.age,
+      firstAt: pattern.since,
+    });
   const containers = Map.groupBy([...view.pods, ...view.olderPods].flatMap(listContainers), ({ spec }) => spec.name);
   const lastErrors = [...containers.values()].flatMap((replicas) => listLastErrors(cluster, replicas));
   const quoted = lastErrors.map(findPattern);
@@ -55,6 +61,13 @@ export function observeLogs(
     ...patterns.filter((pattern) => !quoted.includes(pattern) && !isFragment(pattern)).map(observe),
   ];
 }
+
+/** Whether only running pods that have never become ready log an error. They have no earlier log to compare it with. */
+const isOfFailedStart = ({ age, severity, pods, logs }: DatedPattern): boolean =>
+  age === 'unknown' &&
+  severity === 'error' &&
+  logs.every(({ hasExited }) => !hasExited) &&
+  pods.every((pod) => !isReady(pod) && !hasLostReadiness(pod));
 
 /** A line that is only followed by stack frames can be any part of a longer message. */
 const statesError = ({ severity, matches, entry: { level, exception, line } }: LogPattern): boolean =>

@@ -13,8 +13,9 @@ import {
 import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { isSymptomOnly } from '../../diagnosis/hypothesis.ts';
-import { findEnd, findNewError, getRelevance, reportsFailedCheck, screenSize } from '../../diagnosis/observations.ts';
+import { findEnd, findNewError, getRelevance, screenSize } from '../../diagnosis/observations.ts';
 import { isDecisive } from '../../diagnosis/result.ts';
+import { reportsFailedCheck } from '../../evidence/failed-checks.ts';
 import { maskVariableWords } from '../../platform/common/variable-words.ts';
 import { excerpt, excerptLog, listsChangesOnly } from './cause.ts';
 import type { OverviewFacts } from './facts.ts';

@@ -235,3 +235,30 @@ describe('incomplete evidence', () => {
     expect(show([...books, killed], [refused]).overview.confidence).toBe(0.85);
   });
 });
+
+test.each([
+  ['once', 280],
+  ['repeatedly', 0],
+])('an error that the unready pod of a release has logged %s is shown, beside one failed check', (_, until) => {
+  const containers = [container({ image: 'registry.example/books:2' })];
+  const released = deployment('books', [revision, { number: 2, template: template('books', containers), age: 300 }]);
+  const unready = pod('books-b', {
+    set: replicaSetName('books', 2),
+    containers,
+    readySince: 300,
+    metadata: { creationTimestamp: ago(300) },
+    statuses: [running('app', { ready: false, state: { running: { startedAt: ago(290) } } })],
+  });
+  const probe = event(unready, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 500');
+  const error = 'ERROR the shelf key is too short';
+  const logs = [
+    timedLog(steady, [work]),
+    timedLog(unready, [
+      [error, 280, until],
+      ['INFO waiting', 270, 0, 30],
+    ]),
+  ];
+  const { text } = show([...released, steady, unready, probe], logs);
+  expect(text).toContain(error);
+  expect(text.match(/^(?:Why|Evidence|Seen): .*(?:probe fail|not ready)/gim), text).toHaveLength(1);
+});

@@ -13,8 +13,8 @@ import {
   isSustained,
   listRelated,
 } from '../../../evidence/aws/view.ts';
+import { reportsFailedCheck } from '../../../evidence/failed-checks.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
-import { reportsFailedCheck } from '../../observations.ts';
 import type { FixContext } from '../fix.ts';
 import { type AwsCause, canExhaust, defineAwsCause, editsSetting, saturationPercent } from './define.ts';
 import { countTargets } from './load-balancers.ts';
