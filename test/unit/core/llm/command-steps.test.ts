@@ -281,6 +281,11 @@ describe('the guard', () => {
         'aws lambda update-function-code --function-name api --s3-bucket b --s3-key k',
       ],
       'can print a credential': [
+        'aws lambda get-function-configuration --function-name api',
+        'aws lambda get-function --function-name api --query Configuration',
+        'aws lambda list-functions',
+        'aws ecs describe-task-definition --task-definition api',
+        'aws ec2 describe-launch-template-versions --launch-template-name api',
         'pod: env',
         'pod: printenv DB_PASSWORD',
         'pod: x=$DB_PASSWORD; echo $x',

@@ -32,6 +32,9 @@ const reservedOptions = splitWords(`
   endpoint-url region profile ca-bundle no-verify-ssl no-sign-request debug v2-debug version cli-input-json cli-input-yaml
   cli-auto-prompt cli-binary-format generate-cli-skeleton body outfile zip-file priv-launch-key`);
 
+/** Reads that return the variables or the startup script of a workload. Those often have credentials. */
+const printsEnvironment =
+  /^(?:lambda (?:get-function(?:-configuration)?|list-(?:functions|versions-by-function))|ecs describe-task-definition|\w+ describe-launch-(?:template-versions|configurations))$/;
 /** Operations that create a credential, or that run code which the command does not show. */
 const createsCredential =
   /^(?:create|update|reset)-(?:access-key|login-profile|key-pair|api-key|service-specific-credential)$/;
@@ -72,6 +75,7 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
   const { verdict } = subject.inspector.inspectScript(formatWords('aws', service, operation, ...words));
   const isReadVerb = readVerbs.includes(verb);
   if ((isReadVerb && verdict.rule === 'credentials') || createsCredential.test(operation)) return harms.credential;
+  if (printsEnvironment.test(`${service} ${operation}`)) return harms.credential;
   if (runsCode.test(operation)) return harms.code;
   if (wholesale.test(operation)) return harms.data;
   const refusal = checkValues(parameters, context);
