@@ -6,7 +6,7 @@ import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
 import { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import { describeDecision } from '../../../../src/contracts/decision/view.ts';
 import { suspectChange, toUndoCall } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
-import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
+import { diffSettings, maskSettings } from '../../../../src/core/evidence/aws/settings.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { findRepeat } from '../../../../src/core/learning/spent-fixes.ts';
 import { renderDecision } from '../../../../src/core/notifications/email-blocks.ts';
@@ -113,6 +113,25 @@ test('a masked value is replaced only in a step that cannot be rolled back', () 
   expect(plan).toMatchObject({ steps: [{ effect: 'irreversible' }], action: { risk: 'high' } });
 });
 
+test.for([
+  ['a changed line', 'a=1\nb=2\nc=3\n', 'a=1\nb=9\nc=3\n'],
+  ['an appended character', 'it\'s "a" $(b)\n\t# second line', 'it\'s "a" $(b)\n\t# second line!'],
+  ['a second line', 'a=1', 'a=1\nb=2'],
+  ['several changed lines of JSON', '{\n "a": 1,\n "b": 2,\n "c": 3\n}', '{\n "a": 0,\n "b": 2\n}'],
+])('restores the whole value of a variable with %s', ([_, before = '', after = '']) => {
+  const record = (TEXT: string) => maskSettings(lambda().ref.kind, env({ TEXT }), 'key');
+  expect(toPlan(undo(lambda(), record(before), record(after))).steps).toMatchObject([
+    { change: { fields: [{ before: after, after: before }] } },
+  ]);
+});
+
+test('does not restore a variable with a control character, which is recorded as a pseudonym', () => {
+  const record = (TEXT: string) => maskSettings(lambda().ref.kind, env({ TEXT }), 'key');
+  expect(undo(lambda(), record('a\nb\u202e'), record('a\nb\u202e!'))).toEqual({
+    refused: expect.stringContaining('was masked'),
+  });
+});
+
 const alias = (version: string) => ({ aliases: [{ name: 'live', version }] });
 const withAlias = (earlierVersions: string[]) =>
   lambda({ aliases: [{ name: 'live', version: '3', splitsTraffic: false, earlierVersions }] });
@@ -208,6 +227,7 @@ describe('the update of a stack', () => {
   test.for<[string, AwsSettings]>([
     ['the variable TABLE', env({ TABLE: 'ordres' })],
     ['the variable TABLE', env({})],
+    ['the variable TABLE', env({ TABLE: 'orders\narchive' })],
     ['the timeout', { timeout: 1 }],
   ])('is undone by publishing %s again, if the earlier version is deleted', ([name, own]) => {
     const plan = toPlan(undoMove({ ...withAlias([]), references: { 'table orders': 'active' } }, own));
