@@ -190,19 +190,21 @@ export function getClusterCredentialArns(
     ...new Set(filterEksClusters(clusters).map((cluster) => getClusterRoleArn(rolePrefix, cluster, identity))),
   ];
   const evidenceSecrets = clusters.flatMap(listEvidenceSecrets).map((name) => secretArn(stack, `${prefix}/${name}`));
-  const kubeconfigs = (identity: ClusterIdentity): string[] =>
-    clusters.flatMap((cluster) =>
+  const kubeconfigs = (identity: ClusterIdentity, selected = clusters): string[] =>
+    selected.flatMap((cluster) =>
       cluster.kind === 'kubeconfig' && cluster.secret !== undefined && cluster[identity] !== undefined
         ? [secretArn(stack, `${prefix}/${cluster.secret}.${getIdentityName(identity)}`)]
         : [],
     );
+  // The executor follows a pull request as the reader if the cluster has no other identity.
+  const readOnly = clusters.filter((cluster) => cluster.kind === 'kubeconfig' && cluster.executor === undefined);
   return {
     ReaderRole: role('reader'),
     DryRunRole: role('dryRun'),
     ExecutorRole: role('executor'),
     ReaderKubeconfigs: [...kubeconfigs('reader'), ...evidenceSecrets],
     DryRunKubeconfigs: kubeconfigs('dryRun'),
-    ExecutorKubeconfigs: kubeconfigs('executor'),
+    ExecutorKubeconfigs: [...kubeconfigs('executor'), ...kubeconfigs('reader', readOnly)],
   };
 }
 

@@ -1,7 +1,9 @@
 // Takes an edit of a ConfigMap that Argo CD manages from its action to a pull request on a Git host.
+
 import { onTestFinished } from 'vitest';
 import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
+import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
@@ -48,7 +50,10 @@ export const printManifest = (text: string, key: string): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n    name: settings\n    namespace: shop\ndata:\n    ${key}: ${printBlock(text, 8)}`;
 
 /** Commits the fault and plans its fix. `searchPath` is where Helm and Kustomize are. */
-export async function planConfigFix(fault: ConfigFault, { provider = 'github', searchPath = '' } = {}) {
+export async function planConfigFix(
+  fault: ConfigFault,
+  { provider = 'github', searchPath = '', hasExecutor = true } = {},
+) {
   const { key, good, bad, toFiles, edits, valueFiles } = fault;
   const target = { kind: 'ConfigMap', namespace: 'shop', name: 'settings' };
   const toObject = (text: string): KubeObject => ({
@@ -66,9 +71,13 @@ export async function planConfigFix(fault: ConfigFault, { provider = 'github', s
   const body = { provider, url: host.url, token, mappings };
   await server.send('POST', '/api/v1/repositories/deploy', { as: 'owner', body });
   const client = { get: async () => live, list: async () => [] };
+  async function open(_cluster: string, identity: string) {
+    if (hasExecutor || identity === 'reader') return client;
+    throw new MendgateError('Forbidden', `no ${identity} identity is configured`, 'Add it.');
+  }
   const ports = {
     ...server.ports,
-    clusters: { ...server.ports.clusters, open: async () => client },
+    clusters: { ...server.ports.clusters, open },
     renderer: createRenderer(openPrograms(searchPath)),
   } as unknown as Ports;
 
@@ -118,6 +127,7 @@ export async function planConfigFix(fault: ConfigFault, { provider = 'github', s
     plan: proposal.plan,
     execute: () => gitExecutor.execute(step, context),
     rollBack: async () => gitExecutor.rollBack?.(step, context),
+    observe: async (direction: 'forward' | 'rollback') => gitExecutor.observe?.(step, { ...context, direction }),
     /** Gives the live ConfigMap this version of the file. */
     sync(text: string) {
       live = toObject(text);

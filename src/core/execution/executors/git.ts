@@ -1,8 +1,10 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
+import type { PlannedPullRequest, SourceChange } from '../../../contracts/gitops/source.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../../actions/credentials.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import {
   findPullRequest,
   openPullRequest,
@@ -10,7 +12,7 @@ import {
   withdrawPullRequest,
 } from '../../planning/gitops/pull-requests.ts';
 import { openRepository } from '../../planning/gitops/repositories.ts';
-import { readField } from '../../planning/source-changes.ts';
+import { isSourceOf, readField } from '../../planning/source-changes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
@@ -31,11 +33,12 @@ export const gitExecutor: Executor<GitStep> = {
   async observe(step, context) {
     if (isImpliedStep(step)) return { is: 'applied' };
     const isRevert = context.direction === 'rollback';
-    const { absent, original, changed } = await readLiveState(step, context, isRevert, (ref) =>
+    const { absent, original, planned, edited } = await readLiveState(step, context, isRevert, (ref) =>
       readObject(context, ref),
     );
     if (absent) return { is: 'stale', message: `${formatNames(absent)} no longer exists` };
-    return { is: (isRevert ? changed : original) ? 'waiting' : 'applied' };
+    if (edited) return { is: 'stale', message: `${formatNames(edited)} was edited in another way` };
+    return { is: (isRevert ? planned : original) ? 'waiting' : 'applied' };
   },
   async execute(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
@@ -88,7 +91,7 @@ async function openJob(step: GitStep, planned: PlannedPullRequest, context: Exec
   const { git } = await openRepository(ports, proposal.tenant, planned.repository);
   const holders = listGroup(step, context).filter(({ changes }) => hasPlaceholder(changes));
   const objects =
-    holders.length > 0 ? (await readLive(holders, readAsExecutor(context))).filter((live) => live !== undefined) : [];
+    holders.length > 0 ? (await readLive(holders, createReader(context))).filter((live) => live !== undefined) : [];
   return { git, parser: ports.parser, planned, proposal, index, isRevert: false, objects };
 }
 
@@ -102,17 +105,19 @@ const listGroup = (step: GitStep, { proposal, index }: Position): GitStep[] => [
 
 const formatNames = (steps: readonly GitStep[]): string => steps.map(({ ref }) => formatName(ref)).join(', ');
 
-const readAsExecutor =
+/** A pull request needs no write access to the cluster, which may therefore have only a reader. */
+const createReader =
   (context: ExecutionContext): ReadObject =>
-  async (ref) =>
-    (await openForExecution(context)).cluster.get(ref);
+  async (ref) => {
+    const writer = await openForExecution(context).catch((error) => {
+      if (toMendgateError(error).code !== 'Forbidden') throw error;
+    });
+    return writer ? writer.cluster.get(ref) : readObject(context, ref);
+  };
 
 const readLive = (steps: readonly GitStep[], read: ReadObject) => Promise.all(steps.map(({ ref }) => read(ref)));
 
-/**
- * Groups the objects of a commit by their state. Any new value counts as `changed`, because a reviewer may have chosen
- * another one. Verification judges the result.
- */
+/** Groups the objects of a commit by their state. One that is `edited` has neither its original nor its planned values. */
 async function readLiveState(step: GitStep, context: Position, isRevert: boolean, read: ReadObject) {
   const all = listGroup(step, context);
   // Without pruning, a restored object stays after a revert.
@@ -120,12 +125,16 @@ async function readLiveState(step: GitStep, context: Position, isRevert: boolean
   const objects = (await readLive(steps, read)).map((live) => live && redactConfigMap(live));
   return Object.groupBy(steps, (item, index) => {
     const live = objects[index];
-    if (createsObject(item)) return live === undefined ? 'original' : 'changed';
-    if (live === undefined) return 'absent';
-    return item.changes.every(({ path, before }) => isJsonEqual(readField(live, path), before))
-      ? 'original'
-      : 'changed';
+    if (live === undefined) return createsObject(item) ? 'original' : 'absent';
+    if (item.changes.every(({ path, before }) => isJsonEqual(readField(live, path), before))) return 'original';
+    return item.changes.every((change) => hasPlannedValue(live, change)) ? 'planned' : 'edited';
   });
+}
+
+/** The deployment tool writes the metadata of an object that it creates. */
+function hasPlannedValue(live: KubeObject, { path, after }: SourceChange): boolean {
+  const planned = path.length === 0 ? { ...asRecord(after), metadata: {}, status: {} } : after;
+  return isSourceOf(planned, readField(live, path));
 }
 
 /** Returns how long the step has been in a stage, and the output that records its start. */
@@ -135,7 +144,7 @@ function enterStage({ output, now }: ExecutionContext, stage: string) {
 }
 
 async function followPullRequest(step: GitStep, context: ExecutionContext, job: PullRequestJob): Promise<StepResult> {
-  const { absent = [] } = await readLiveState(step, context, false, readAsExecutor(context));
+  const { absent = [] } = await readLiveState(step, context, false, createReader(context));
   const isAbsent = absent.length > 0;
   const gone = `${formatNames(absent)} no longer exists`;
   const { hours, output } = enterStage(context, job.isRevert ? 'revert review' : 'review');
@@ -166,8 +175,9 @@ async function waitForSync(
   url: string,
   isRevert: boolean,
 ): Promise<StepResult> {
-  const { absent, original, changed } = await readLiveState(step, context, isRevert, readAsExecutor(context));
-  const waiting = absent ?? (isRevert ? changed : original);
+  const { absent, original, planned, edited } = await readLiveState(step, context, isRevert, createReader(context));
+  // After a merge, any new value counts, because a reviewer may have chosen another one. Verification judges the result.
+  const waiting = absent ?? (isRevert ? (planned ?? edited) : original);
   if (waiting === undefined)
     return {
       outcome: 'done',

@@ -299,7 +299,7 @@ describe('clusters', () => {
     expect(boundSubjects.map(({ name }) => name)).toEqual(groups.flat());
   });
 
-  test.each(identities)('%s can read only the %s kubeconfig secrets', (id, identity) => {
+  test.each(identities)('%s can read only the kubeconfig secrets that the %s needs', (id, identity) => {
     const read = getClusterStatements(kubeconfigTemplate, id).filter((item) =>
       toArray(item.Action).includes('secretsmanager:GetSecretValue'),
     );
@@ -307,9 +307,10 @@ describe('clusters', () => {
       .flatMap((item) => toArray(item.Resource))
       .map((item) => renderValue(item).replace(/^.*:secret:/, ''));
     expect(names.includes('mendgate/redaction-??????')).toBe(identity === 'reader');
-    const granted = identity === 'reader' ? ['edge', 'metal'] : ['metal'];
+    // The executor follows a pull request as the reader of a cluster that has no other identity.
+    const granted = [...(identity === 'dryRun' ? [] : ['edge.reader']), `metal.${getIdentityName(identity)}`];
     expect(names.filter((name) => !/\/(redaction-|probe-|source-credentials\/)/.test(name))).toEqual(
-      granted.map((cluster) => `mendgate/cluster.${cluster}.${getIdentityName(identity)}-??????`),
+      granted.map((secret) => `mendgate/cluster.${secret}-??????`),
     );
     expect(JSON.stringify(getClusterStatements(kubeconfigTemplate, id))).not.toContain('sts:');
   });

@@ -61,6 +61,28 @@ describe('a file with a credential in an unchanged line', () => {
   });
 });
 
+test('a pull request is opened and followed in a cluster that has only a reader', async () => {
+  const { host, execute, sync } = await planConfigFix(iniFault, { hasExecutor: false });
+  await execute();
+  host.pulls.map(host.merge);
+  sync(iniFault.good);
+  expect(await execute()).toMatchObject({ outcome: 'done' });
+});
+
+test('only the planned value shows that a user has committed a change, or its revert', async () => {
+  const { observe, sync } = await planConfigFix(iniFault);
+  const states = [];
+  for (const text of [iniFault.bad, iniFault.good, ini(22)]) {
+    sync(text);
+    states.push([(await observe('forward'))?.is, (await observe('rollback'))?.is]);
+  }
+  expect(states).toEqual([
+    ['waiting', 'applied'],
+    ['applied', 'waiting'],
+    ['stale', 'stale'],
+  ]);
+});
+
 describe.for([
   { provider: 'github', push: 'refs', open: 'pulls' },
   { provider: 'gitlab', push: 'commits', open: 'merge_requests' },

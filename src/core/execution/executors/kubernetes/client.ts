@@ -30,7 +30,10 @@ export async function openForExecution({ ports, proposal, attribution }: Executi
 }
 
 /** Reads an object of the plan's cluster with the reader identity. */
-export async function readObject({ ports, proposal }: ObserveContext, ref: ObjectRef): Promise<KubeObject | undefined> {
+export async function readObject(
+  { ports, proposal }: Pick<ObserveContext, 'ports' | 'proposal'>,
+  ref: ObjectRef,
+): Promise<KubeObject | undefined> {
   const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
   return cluster.get(ref);
 }
