@@ -50,6 +50,14 @@ export async function loadRemediationContext(
   return { remediation: storedRemediation, proposal, incident: storedIncident };
 }
 
+/**
+ * Loads the verification of a plan.
+ *
+ * @throws MendgateError `NotFound` if its baseline was never measured.
+ */
+export const requireVerification = (store: Store, { tenant, incident, id }: Proposal): Promise<Stored<Verification>> =>
+  requireItem(store, schemas.verification, keys.verification(tenant, incident, id), `verification of ${id}`);
+
 /** Loads the verifications of the plans that have started, by proposal ID. */
 export async function loadVerifications(
   store: Store,

@@ -19,13 +19,18 @@ import { planFollowUp } from '../incidents/follow-up.ts';
 import { describeOtherOutage } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
-import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import {
+  loadRemediationContext,
+  type RemediationContext,
+  RemediationInput,
+  requireVerification,
+} from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { shareCredit } from '../learning/shared-credit.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
-import { loadItem, requireItem } from '../platform/store/read.ts';
+import { loadItem } from '../platform/store/read.ts';
 import { schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
@@ -66,9 +71,7 @@ export const recheckRecovery = defineStep({
     const { outcome: result, source } = initial.remediation.value;
     if (result === 'rolled_back' || source.type === 'undo') return checkRestoredState(ports, input, initial);
     const proposal = initial.proposal.value;
-    const key = keys.verification(tenant, incident, proposal.id);
-    const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
-    const previous = (await loadVerification()).value;
+    const previous = (await requireVerification(store, proposal)).value;
     if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const dueInSeconds = getTimeUntilCheck(previous, now);
@@ -85,7 +88,7 @@ export const recheckRecovery = defineStep({
       await shareCredit(ports, input, { ...initial.remediation.value, ...toRecovered(proposal.plan, verification) });
 
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
-      const stored = await loadVerification();
+      const stored = await requireVerification(store, proposal);
       const context = await loadRemediationContext(store, input);
       if (isTakenOver(context.remediation.value, input)) return { output: done };
       if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
@@ -156,7 +159,6 @@ async function watchRecovery(
   const { store } = ports;
   const settings = (await ports.settings.read(tenant, 'recovery')).value;
   const recoveredAt = incident.value.closedAt ?? remediation.value.endedAt ?? now;
-  const key = keys.verification(tenant, input.incident, proposal.value.id);
   const waitSeconds = getWatchInterval(proposal.value.plan, settings, secondsBetween(recoveredAt, now));
   if (waitSeconds === undefined || !isCurrent(incident.value, input.remediation)) return done;
   const next: Output = { verdict: 'continue', waitSeconds };
@@ -166,7 +168,7 @@ async function watchRecovery(
   // The watch has an item of its own, so that the measurements of the verdict stay as they were.
   const watchKey = keys.recoveryWatch(tenant, input.incident, proposal.value.id);
   const loadWatch = () => loadItem(store, schemas.verification, watchKey);
-  const previous = (await loadWatch()) ?? (await requireItem(store, schemas.verification, key, 'verification'));
+  const previous = (await loadWatch()) ?? (await requireVerification(store, proposal.value));
   if (Math.abs(secondsBetween(previous.value.checkedAt, checks.now)) < freshSeconds) return next;
   const watched = await measureAfterRecovery(checks, incident.value, previous.value, waitSeconds);
   // A cluster that cannot be read now may be readable at the next check.

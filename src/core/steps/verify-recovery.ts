@@ -22,13 +22,12 @@ import {
   buildRemediationUpdate,
   loadRemediationContext,
   RemediationInput,
+  requireVerification,
 } from '../incidents/remediation.ts';
 import { findFiringAlert } from '../incidents/transitions.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
-import { keys } from '../platform/store/keys.ts';
-import { requireItem } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
@@ -44,10 +43,8 @@ export const verifyRecovery = defineStep({
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
     const proposal = initial.proposal.value;
-    const key = keys.verification(tenant, incident, proposal.id);
-    const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
-    const previous = (await loadVerification()).value;
+    const previous = (await requireVerification(store, proposal)).value;
     // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
     // has asked it to stop.
     const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
@@ -57,7 +54,7 @@ export const verifyRecovery = defineStep({
     const { stopRequest } = proposal;
     if (stopRequest)
       return commit(store, { tenant, incident, receipt }, async () =>
-        buildStop(store, input, await loadVerification(), stopRequest),
+        buildStop(store, input, await requireVerification(store, proposal), stopRequest),
       );
     // The step's own time stays the same across retries, and measurements must have the time at which they were taken.
     const checkContext = createCheckContext(ports, proposal, ports.clock.now(), previous.startedAt);
@@ -70,7 +67,7 @@ export const verifyRecovery = defineStep({
     if (reading) verification.readAt = now;
 
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
-      const stored = await loadVerification();
+      const stored = await requireVerification(store, proposal);
       const context = await loadRemediationContext(store, input);
       // A request that arrived during the check was accepted, so it overrides the result.
       const lateRequest = context.proposal.value.stopRequest;

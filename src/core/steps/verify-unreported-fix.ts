@@ -16,7 +16,7 @@ import { loadControlRecords } from '../incidents/controls/list.ts';
 import { buildFollowUpRow } from '../incidents/past-incidents.ts';
 import { createProposal } from '../incidents/proposals/create-proposal.ts';
 import { openRemediation } from '../incidents/proposals/open-remediation.ts';
-import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { loadRemediationContext, RemediationInput, requireVerification } from '../incidents/remediation.ts';
 import { loadFixEvidence, showsFinding } from '../incidents/reported-fixes/evidence.ts';
 import { buildReportedPlan, listFindingsToEnd } from '../incidents/reported-fixes/plan.ts';
 import { buildVerificationStart } from '../incidents/reported-fixes/start.ts';
@@ -24,7 +24,6 @@ import { combine, fromStep, requireIncident } from '../incidents/transitions.ts'
 import { isSimulatedIncident } from '../learning/fixes.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
-import { requireItem } from '../platform/store/read.ts';
 import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
@@ -94,17 +93,15 @@ async function checkFix(ports: StepPorts<typeof id>, input: Input): Promise<Outp
   const { store } = ports;
   const initial = await loadRemediationContext(store, input);
   const proposal = initial.proposal.value;
-  const key = keys.verification(tenant, incident, proposal.id);
-  const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
   const settings = (await ports.settings.read(tenant, 'recovery')).value;
-  const previous = (await loadVerification()).value;
+  const previous = (await requireVerification(store, proposal)).value;
   const checks = createCheckContext(ports, proposal, ports.clock.now(), previous.startedAt);
   const verification = await checkRecovery(checks, initial.incident.value, previous, settings);
 
   return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
     const context = await loadRemediationContext(store, input);
     if (!isStillClosed(context.incident.value, input)) return { output: none };
-    const writes = [updateItem(schemas.verification, await loadVerification(), verification)];
+    const writes = [updateItem(schemas.verification, await requireVerification(store, proposal), verification)];
     const { verdict, message } = verification;
     if (verdict === 'pending')
       return { output: { verdict: 'continue', waitSeconds: getCheckInterval(proposal.plan, verification) }, writes };
