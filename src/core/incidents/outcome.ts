@@ -117,12 +117,11 @@ async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome
   return fix !== undefined && isTemporary(fix.value.plan);
 }
 
-/** Lists the plans that passed their checks and had no symptom to end: submitted ones, and a lasting fix after a stopgap. */
+/** Lists the submitted plans that passed their checks and had no symptom to end. */
 async function listRoutineChanges(store: Store, remediations: readonly Remediation[]): Promise<string[]> {
   const ids: string[] = [];
-  for (const { id, tenant, incident, proposal, source, outcome, isRequested } of remediations) {
-    const isAskedFor = source.type === 'submission' || (source.type === 'finding' && isRequested);
-    if (!isAskedFor || outcome !== 'unverified') continue;
+  for (const { id, tenant, incident, proposal, source, outcome } of remediations) {
+    if (source.type !== 'submission' || outcome !== 'unverified') continue;
     const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
     const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
     if (plan?.preconditions.length === 0 && verification?.value.reason === 'no_symptom') ids.push(id);

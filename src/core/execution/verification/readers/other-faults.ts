@@ -122,10 +122,17 @@ function listApplication(cluster: ClusterState, namespace: string | undefined, s
   return [...path.flatMap(({ target }) => findView(cluster, target) ?? []), ...labeled];
 }
 
-/** Whether a plan restores a state in an incident that another fix has mitigated. */
+/** Whether a plan is for the cause that another fix has left in place: it restores a state, or is the lasting fix. */
 export async function followsMitigation({ ports, proposal }: CheckContext): Promise<boolean> {
-  if (!proposal.plan.isRestore) return false;
+  const { isRestore, preconditions } = proposal.plan;
+  if (!isRestore && preconditions.length > 0) return false;
   const partition = incidentPartition(proposal.tenant, proposal.incident);
-  const remediations = await loadItems(ports.store, schemas.remediation, partition, prefixes.remediation);
-  return remediations.some(({ value }) => value.outcome === 'recovered' && value.recovery === 'mitigated');
+  const stored = await loadItems(ports.store, schemas.remediation, partition, prefixes.remediation);
+  const remediations = stored.map(({ value }) => value);
+  // Once an incident is mitigated, a user can ask only for the plans that remove its cause, and no failure is their precondition.
+  const isLastingFix = remediations.some(
+    ({ id, source, isRequested }) => id === proposal.remediation && source.type === 'finding' && isRequested,
+  );
+  if (!isRestore && !isLastingFix) return false;
+  return remediations.some(({ outcome, recovery }) => outcome === 'recovered' && recovery === 'mitigated');
 }
