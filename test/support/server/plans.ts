@@ -75,3 +75,16 @@ export const breakWeb: StepEditor = async (_, cluster) => {
   const change = { path, before: String(image.value), after: 'registry.example.com/web:missing' };
   return [buildPatchStep(web, [change], { source: 'state' })];
 };
+
+/** In place of the fix: a command of the model, whose effect Mendgate cannot see. */
+export const emptyCache: StepEditor = async (steps) =>
+  steps.map(({ ref }) => ({
+    type: 'command',
+    title: 'Empty the cache',
+    ref,
+    effect: 'irreversible',
+    idempotent: false,
+    source: 'llm',
+    command: { program: 'kubectl', args: ['exec', 'deploy/cart', '--', 'empty-cache'] },
+    byUser: { reason: 'it runs no command in a pod' },
+  }));

@@ -1,4 +1,5 @@
 import { formatDuration } from '../../../contracts/common/time.ts';
+import { isReportedFix } from '../../../contracts/incidents/fix-report.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { hasLastingEffect, hasRollback, isUndoneByUser, isUserStep } from '../../../contracts/remediation/step.ts';
@@ -21,6 +22,8 @@ export function concludeVerification(plan: Plan, verification: Verification): Co
       if (reason !== 'other_fault') return keep(message, 'it ended part of the problem');
       return { next: 'close', update: { ...toRecovered(plan, verification), outcome: 'kept' }, mayRecover: true };
     case 'no_effect':
+      // Nothing shows that a reported fix was made, so nothing says that it stays.
+      if (isReportedFix(plan)) return { next: 'close', update: { outcome: 'kept', reason: message } };
       // Waiting for a user to undo it would delay the next fix.
       if (plan.steps.some((step) => isUserStep(step) && hasLastingEffect(step))) return keep(message, 'a user ran it');
       if (plan.steps.some((step) => isUndoneByUser(step) && hasLastingEffect(step)))

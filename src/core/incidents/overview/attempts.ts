@@ -2,7 +2,7 @@ import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
-import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
+import { getFixNote, isReportedFix } from '../../../contracts/incidents/fix-report.ts';
 import { getPlanLabel, hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
@@ -12,7 +12,7 @@ import {
   type Proposal,
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
-import { isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
+import { findRunner, isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
@@ -117,7 +117,11 @@ function describeRun(attempt: Attempt): Sentences {
   const progress =
     plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
   const skipped = describeSkips(attempt);
-  const applied = `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
+  // A report is only a claim, so nothing says that it was applied or is in effect.
+  const reporter = isReportedFix(plan) ? findRunner(operations) : undefined;
+  const applied = reporter
+    ? `${reporter} reported a fix at ${formatUtcMinute(at)}.`
+    : `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
   if (remediation?.outcome === 'recovered') {
     if (remediation.recovery === 'unrelated') return [applied, skipped, 'The failure did not end when it took effect.'];
     // The incident has been opened again since.
@@ -130,6 +134,7 @@ function describeRun(attempt: Attempt): Sentences {
     ];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
+  if (remediation?.outcome === 'kept' && reporter) return [applied, 'The problem did not end.'];
   if (remediation?.outcome === 'kept')
     return [applied, `It was not enough${isRestartPlan(plan) ? '' : ', and stays in effect'}.`];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];

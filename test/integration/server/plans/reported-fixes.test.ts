@@ -3,16 +3,14 @@ import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
-import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName, requireProposal } from '../../../../src/core/approvals/requests.ts';
 import { loadBackground } from '../../../../src/core/incidents/proposals/background.ts';
 import { loadStrategies } from '../../../../src/core/learning/memory.ts';
 import { recallUserFixes } from '../../../../src/core/learning/user-fixes.ts';
 import { describeUserFixes } from '../../../../src/core/llm/investigation/user-fixes.ts';
-import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
-import { withSteps } from '../../../support/server/plans.ts';
+import { emptyCache, withSteps } from '../../../support/server/plans.ts';
 import { findPendingApproval, type TestServerOptions, type TestUserName } from '../../../support/server/test-server.ts';
 
 const note = 'Gave cart more memory';
@@ -101,8 +99,12 @@ describe('"I fixed it another way"', () => {
     const server = await startServer();
     const first = await server.openIncident();
     await server.reportFix(first.incident, 'Restarted the database');
-    const { episode } = await server.untilLearned(first.incident);
+    const { episode, overview, remediations } = await server.untilLearned(first.incident);
     expect(episode).toMatchObject({ decision: 'fixed_another_way', outcome: 'failure' });
+    expect(overview.done).toEqual([
+      expect.stringMatching(/^bob reported a fix at .*\. The problem did not end\. Their note/),
+    ]);
+    expect(remediations.map(({ reason }) => reason).join(' ')).not.toContain('The fix stays');
     const again = await server.untilRequest();
     expect(again.incident).toBe(first.incident);
     expect(again.id).not.toBe(first.id);
@@ -237,22 +239,6 @@ test('an edit that nobody has reported is verified and learned, and its incident
 });
 
 describe('a suggested plan', () => {
-  const suggestCommand = (ports: Ports) =>
-    withSteps(ports, async (steps) =>
-      steps.map(
-        ({ ref }): PlanStep => ({
-          type: 'command',
-          title: 'Empty the cache',
-          ref,
-          effect: 'irreversible',
-          idempotent: false,
-          source: 'llm',
-          command: { program: 'kubectl', args: ['exec', 'deploy/cart', '--', 'empty-cache'] },
-          byUser: { reason: 'it runs no command in a pod' },
-        }),
-      ),
-    );
-
   test('that a user ran is learned, and earns neither autonomy nor confidence', async () => {
     const server = await startServer({ config: configure('assistant') });
     const first = await server.openIncident();
@@ -285,7 +271,10 @@ describe('a suggested plan', () => {
   });
 
   test('gives its command to the next model with its author and rating, and its output to nobody', async () => {
-    const server = await startServer({ wrapPorts: suggestCommand, config: configure('assistant') });
+    const server = await startServer({
+      wrapPorts: (ports) => withSteps(ports, emptyCache),
+      config: configure('assistant'),
+    });
     const first = await server.openIncident();
     await server.setMemoryLimit('1Gi');
     await server.send('POST', `/api/v1/approvals/${formatApprovalName(first)}/report`, {
