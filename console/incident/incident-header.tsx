@@ -16,8 +16,9 @@ import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { ReasoningNotes } from '../llm/reasoning.tsx';
 import { Entries } from '../plan/decision-view.tsx';
+import { StepList } from '../plan/step-list.tsx';
 import { TriageReviewCard, WaitingPlanCard } from '../review/incident-cards.tsx';
-import { findWithdrawnSteps, listPendingApprovals } from '../view-models/approvals.ts';
+import { findWithdrawnSteps, listPendingApprovals, listUnseenReports } from '../view-models/approvals.ts';
 import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Controls } from './controls.tsx';
@@ -75,6 +76,12 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
             />
           </div>
         )}
+        {listUnseenReports(details, me.id).map((request) => (
+          <div key={request.id} className="mg-decision">
+            <Entries entries={describeRequest(request, 'users')} />
+            <StepList steps={request.steps} />
+          </div>
+        ))}
         {approvals.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident>
             <PendingPlanDetails details={details} proposal={approvalRequest.proposal} />

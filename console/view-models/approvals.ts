@@ -62,6 +62,13 @@ export function findWithdrawnSteps(details: IncidentDetails): ApprovalDetails | 
   return last && isStale(last) && last.takenBy ? joinRequest(details, last) : undefined;
 }
 
+/** Lists the requests whose steps a user has reported, and whose change Mendgate has not seen yet. */
+export const listUnseenReports = (details: IncidentDetails, viewer: string): ApprovalDetails[] =>
+  details.approvalRequests
+    .filter(({ status }) => status === 'done')
+    .flatMap((request) => joinRequest(details, request, viewer) ?? [])
+    .filter(({ steps }) => steps.some(({ asked }) => asked));
+
 /**
  * Returns an incident's unexpired open requests with their plans, highest risk first.
  *

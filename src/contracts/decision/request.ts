@@ -46,7 +46,7 @@ const selectQuestion = ({ message, chatMessage }: Confirmation, readers: Readers
 export function describeRequest(context: PlanContext, readers: Readers, getName = (id: string) => id): Entry[] {
   const isOpen = ['pending', 'info_needed'].includes(context.status ?? 'pending');
   const question = describeQuestion(context, readers, isOpen);
-  if (!isOpen) return [...question, ...describeEnd(context, getName)];
+  if (!isOpen) return [...question, ...describeEnd(context, readers, getName)];
   const takers = context.takenBy?.map(({ by, at }) => `${getName(by)}, at ${formatUtcMinute(at)}`);
   return [
     ...describeRefusedEdit(context, readers),
@@ -75,8 +75,12 @@ function describeQuestion(context: PlanContext, readers: Readers, isOpen: boolea
   ];
 }
 
-function describeEnd(context: PlanContext, getName: (id: string) => string): Entry[] {
+function describeEnd(context: PlanContext, readers: Readers, getName: (id: string) => string): Entry[] {
   const { kind, status, report, withdrawnBecause, userSteps } = context;
+  if (readers === 'users' && report && context.steps?.some(({ asked }) => asked)) {
+    const text = `${getName(report.by)} has reported this change, and Mendgate is looking for it. If it has not been made, make it now.`;
+    return toEntries('Not seen yet', text, { level: 'info' });
+  }
   if (status === 'done')
     return toEntries('Done', report ? `Run by ${getName(report.by)}.` : 'Mendgate saw the change.', { level: 'info' });
   if (isStale(context) && kind !== undefined) {

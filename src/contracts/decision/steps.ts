@@ -1,8 +1,10 @@
 // The one description of a plan's steps, whoever runs them. It decides when a command is shown.
+
 import * as z from 'zod';
 import { getCommandLocation, type LocatedPlan } from '../commands/location.ts';
 import { getPatchToCommit, renderCommand } from '../commands/render.ts';
 import { nameSchema } from '../common/schema-names.ts';
+import type { ConnectionInfo } from '../connectors/request.ts';
 import { listAllSteps, type Plan } from '../remediation/plan.ts';
 import type { ApprovalRequest, OperationRecord } from '../remediation/remediation.ts';
 import { CommandStep, hasRollback, type PlanStep } from '../remediation/step.ts';
@@ -11,7 +13,7 @@ import type { ValueSource } from '../remediation/value-source.ts';
 
 /** A step as one reader sees it. All of its text is untrusted. */
 export const StepView = z.strictObject({
-  /** The position in the plan, from 1. */
+  /** The position in the plan, from 1. The checks of a runbook come last. */
   number: z.int().min(1),
   title: z.string(),
   runBy: z.enum(['mendgate', 'user']),
@@ -32,7 +34,7 @@ export const StepView = z.strictObject({
   command: z.string().optional(),
   /** The YAML to commit, for a change in Git without a pull request. It is shown when a command would be. */
   patch: z.string().optional(),
-  /** What a runbook's step sends, if no `command` can be rendered in advance. It is for reading, and cannot be pasted. */
+  /** What a runbook's step or check sends or instructs, if it has no `command`. It is for reading, and cannot be pasted. */
   template: z.string().optional(),
   /** Whether the step has an undo, even if that is not shown. */
   hasUndo: z.boolean(),
@@ -52,6 +54,7 @@ export type StepContext = LocatedPlan &
     plan: Plan;
     kind?: ApprovalRequest['kind'] | undefined;
     status?: string | undefined;
+    acknowledged?: boolean | undefined;
     /** The `objections` that the reader has not acknowledged. By default, that is all of them. */
     unacknowledged?: string[] | undefined;
     /** The operations of this plan. */
@@ -69,13 +72,33 @@ export const isStale = ({ status }: Pick<StepContext, 'status'>): boolean =>
   status === 'withdrawn' || status === 'superseded' || status === 'invalidated';
 
 /**
- * Describes the steps of a plan for a signed-in user, in the order in which they run. For a request to undo steps, it
- * lists only those, in the order in which they are undone.
+ * Describes the steps of a plan for a signed-in user, in the order in which they run, and then the checks of a runbook.
+ * For a request to undo steps, it lists only those, in the order in which they are undone.
  */
 export function describeSteps(context: StepContext): StepView[] {
   const steps = listAllSteps(context.plan).map((step, position) => describeStep(step, position, context));
   const { userSteps } = context;
-  return userSteps?.direction === 'rollback' ? userSteps.positions.flatMap((position) => steps[position] ?? []) : steps;
+  if (userSteps?.direction === 'rollback') return userSteps.positions.flatMap((position) => steps[position] ?? []);
+  return [...steps, ...describeChecks(context, steps.length)];
+}
+
+/** The checks of a runbook are commands too, and approving its plan lets them run. */
+function describeChecks(context: StepContext, stepCount: number): StepView[] {
+  const { verification } = context.plan;
+  return (verification.type === 'runbook' ? verification.checks : []).map(
+    ({ definition, connection, preview }, index) => ({
+      number: stepCount + index + 1,
+      title: `Verify: ${definition.name}`,
+      runBy: 'mendgate',
+      author: 'runbook',
+      effect: 'read_only',
+      isRepeatable: true,
+      hasRun: false,
+      isReference: false,
+      template: isStale(context) ? undefined : formatRequest(connection, preview),
+      hasUndo: false,
+    }),
+  );
 }
 
 /** Whether somebody wrote a step as a command, so that no diff shows what it does. */
@@ -97,16 +120,24 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
   const { userSteps, isOffline } = context;
   const location = getCommandLocation(context);
   const isByUser = isOffline === true || step.byUser !== undefined;
-  const isAsked = isAsking(context) && userSteps?.positions.includes(position) && !context.seen?.includes(position);
+  const isOpen = isAsking(context) || awaitsChange(step, context);
+  const isAsked = isOpen && userSteps?.positions.includes(position) && !context.seen?.includes(position);
   const asked = isAsked ? userSteps?.direction : undefined;
-  const hasRun = isInEffect(position, context);
+  const hasRun = isInEffect(step, position, context);
   const command = renderCommand(step, 'forward', location);
   const patch = getPatchToCommit(step);
+  // The pause at a manual step already has its instruction, with the outputs of the earlier steps.
+  const isInQuestion =
+    asked === 'forward' && context.kind === 'confirmation' && step.type === 'runbook.step' && !step.connection;
+  const template = command === undefined && !isInQuestion ? formatTemplate(step) : undefined;
   const undo = renderCommand(step, 'rollback', location);
-  const withheld = findReasonToWithhold(context, isByUser);
+  const withheld = findReasonToWithhold(context, isByUser, isOpen);
   // A command that a user has run must not be run again, but its undo can be needed at any time.
   const showsCommand = withheld === undefined && !(isByUser && hasRun);
   const showsUndo = withheld === undefined || (hasRun && !isStale(context));
+  // The API leaves out the arguments of a command that the policy objects to.
+  const hasText =
+    (command ?? patch ?? template) !== undefined || (step.type === 'command' && withheld === 'objections');
   return {
     number: position + 1,
     title: step.title,
@@ -120,31 +151,40 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
     isReference: !isByUser && !hasOwnCommand(step),
     command: showsCommand ? command : undefined,
     patch: showsCommand ? patch : undefined,
-    template: showsCommand && command === undefined ? formatTemplate(step) : undefined,
+    template: showsCommand ? template : undefined,
     hasUndo: undo !== undefined || (step.type !== 'command' && hasRollback(step)),
     undo: showsUndo ? undo : undefined,
-    withheld: (command ?? patch) !== undefined && !showsCommand && !showsUndo ? withheld : undefined,
+    withheld: hasText && !showsCommand && !showsUndo ? withheld : undefined,
   };
 }
 
 function formatTemplate(step: PlanStep): string | undefined {
-  if (step.type !== 'runbook.step' || step.connection === undefined) return undefined;
+  if (step.type !== 'runbook.step') return undefined;
   const { connection, definition, preview } = step;
-  const condition = definition.if === undefined ? '' : `, if ${definition.if.trim()}`;
-  return `On ${connection.name} (${connection.address})${condition}:\n${preview}`;
+  if (definition.manual !== undefined) return preview;
+  return connection && formatRequest(connection, preview, definition.if);
 }
 
-function findReasonToWithhold(context: StepContext, isByUser: boolean): StepView['withheld'] {
+const formatRequest = ({ name, address }: ConnectionInfo, text: string, condition?: string): string =>
+  `On ${name} (${address})${condition === undefined ? '' : `, if ${condition.trim()}`}:\n${text}`;
+
+function findReasonToWithhold(context: StepContext, isByUser: boolean, isOpen: boolean): StepView['withheld'] {
   if (isStale(context)) return 'not_asked';
   if (!isByUser || context.isOffline) return undefined;
-  if (!isAsking(context)) return 'not_asked';
+  if (!isOpen) return 'not_asked';
   return (context.unacknowledged ?? context.objections ?? []).length > 0 ? 'objections' : undefined;
 }
 
+/** A report can be mistaken, so a typed step counts as run only when Mendgate has looked for its change. */
+const awaitsChange = (step: PlanStep, { status, acknowledged }: StepContext): boolean =>
+  status === 'done' && acknowledged === false && !hasOwnCommand(step);
+
 /** A request tells that a user has run a step before the workflow has recorded the operation. */
-function isInEffect(position: number, { userSteps, status, seen, operations = [] }: StepContext): boolean {
+function isInEffect(step: PlanStep, position: number, context: StepContext): boolean {
+  const { userSteps, status, seen, operations = [] } = context;
+  const done = status === 'done' && !awaitsChange(step, context) ? userSteps?.positions : seen;
   const isDone = (direction: OperationRecord['direction']) =>
-    (userSteps?.direction === direction && (status === 'done' ? userSteps.positions : seen)?.includes(position)) ||
+    (userSteps?.direction === direction && done?.includes(position)) ||
     operations.some(
       (item) =>
         item.step === position && item.direction === direction && ['done', 'already_done'].includes(item.outcome),

@@ -139,7 +139,8 @@ const ProbeVerification = VerificationBase.extend({
 /** Requires a runbook's read-only checks to pass. */
 export const RunbookVerification = VerificationBase.extend({
   type: z.literal('runbook'),
-  checks: z.array(z.strictObject({ definition: RunbookCheck, connection: ConnectionInfo })),
+  /** `preview` is the command with the values that are known in advance. */
+  checks: z.array(z.strictObject({ definition: RunbookCheck, connection: ConnectionInfo, preview: z.string() })),
 });
 export type RunbookVerification = z.infer<typeof RunbookVerification>;
 

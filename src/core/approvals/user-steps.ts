@@ -1,4 +1,5 @@
 // What a user can say about the steps that a request asks them to run: that they take them, and that they ran them.
+
 import type { DecisionResponse, ReportRequest, TakeRequest } from '../../contracts/api/approvals.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -6,7 +7,9 @@ import { truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { listUnacknowledged, type UserReport } from '../../contracts/remediation/user-steps.ts';
+import { loadRemediationContext } from '../incidents/remediation.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -19,8 +22,9 @@ import { cleanRemark } from './comments.ts';
 import { assertDecidable } from './decisions.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
+import { findObjections } from './objections.ts';
 import { queueCallback, queueFollowUpEmails } from './outbox.ts';
-import { formatApprovalName, getApprovalRequest, requireProposal } from './requests.ts';
+import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
 
 type Submission<Request> = { user: Principal; name: string; request: Request };
 
@@ -37,10 +41,12 @@ const maxTakers = 20;
  * @see assertDecidable for the other errors.
  */
 export async function takeSteps(
-  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  ports: Pick<Ports, 'store' | 'clock' | 'settings'>,
   { user, name, request }: Submission<TakeRequest>,
 ): Promise<DecisionResponse> {
+  const { store, clock } = ports;
   const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  await renewObjections(ports, { tenant, incident }, user, name);
   return commit<DecisionResponse>(store, { tenant, incident }, async () => {
     const now = clock.now();
     const { approver, stored, proposal } = await loadUserSteps(store, user, name);
@@ -87,10 +93,12 @@ export async function takeSteps(
  * @see assertDecidable for the errors.
  */
 export async function reportSteps(
-  { store, clock, secrets }: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  ports: Pick<Ports, 'store' | 'clock' | 'secrets' | 'settings'>,
   { user, name, request }: Submission<ReportRequest>,
 ): Promise<DecisionResponse> {
+  const { store, clock, secrets } = ports;
   const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  await renewObjections(ports, { tenant, incident }, user, name);
   const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
   // The output is masked before it is shortened, because a cut could hide what a secret is recognized by.
   const printed = truncateMiddle(cleanRemark(request.output ?? '').trim(), maxOutputLength);
@@ -138,6 +146,27 @@ export async function reportSteps(
         },
       ],
     };
+  });
+}
+
+/**
+ * Stores the present objections, because the workflow's last look can be minutes old. This is a transaction of its own,
+ * so that a user whose answer is refused for a new objection finds it on the request.
+ */
+function renewObjections(
+  ports: Pick<Ports, 'store' | 'clock' | 'settings'>,
+  scope: { tenant: string; incident: string },
+  user: Principal,
+  name: string,
+) {
+  const { store, clock } = ports;
+  return commit(store, scope, async () => {
+    const { stored } = await loadUserSteps(store, user, name);
+    if (!isOpen(stored.value)) return { output: null };
+    const context = await loadRemediationContext(store, stored.value);
+    const objections = await findObjections(ports, context, stored.value, clock.now());
+    if (isJsonEqual(objections, stored.value.objections)) return { output: null };
+    return { output: null, writes: [updateItem(schemas.approvalRequest, stored, { ...stored.value, objections })] };
   });
 }
 

@@ -1,6 +1,7 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { omitObjectedCommands } from '../approvals/objections.ts';
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
@@ -36,7 +37,9 @@ export async function loadApprovalDetails(
   const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
   const operations = request.confirmation && readers === 'users' ? await loadProposalOperations(store, proposal) : [];
   const decisions = await loadDecisions(store, request);
-  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, { done, operations, decisions, viewer });
+  const records = { done, operations, decisions, viewer };
+  const details = toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, records);
+  return omitObjectedCommands(details, [details]);
 }
 
 /** Most requests in a list have no decision yet, which saves the read. */

@@ -1,6 +1,8 @@
+import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { matchesQuery } from '../../contracts/incidents/filter.ts';
-import { formatApprovalName } from '../approvals/requests.ts';
+import { omitObjectedCommands } from '../approvals/objections.ts';
+import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { readEvidencePage } from '../incidents/evidence-viewer/read-page.ts';
@@ -28,7 +30,13 @@ export const incidentHandlers = defineHandlers('incidents', {
     const { tenant } = user;
     const id = params.incident;
     const head = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
-    return ok(await loadIncidentDetails(store, head.value, site), { etag: `"${head.rev}"` });
+    const details = await loadIncidentDetails(store, head.value, site);
+    const requests = details.approvalRequests.filter(isOpen).flatMap((request) => {
+      const proposal = details.proposals.find((item) => item.id === request.proposal);
+      const { operations } = details;
+      return proposal ? toApprovalDetails(request, proposal, details.incident, { operations, viewer: user.id }) : [];
+    });
+    return ok(omitObjectedCommands(details, requests), { etag: `"${head.rev}"` });
   },
   'get-incident-approvals': async ({ store }, { user, params }) => {
     const { tenant } = user;

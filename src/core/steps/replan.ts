@@ -28,7 +28,8 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**
  * Creates a new plan from the current state after a fix failed or was rejected, the preconditions changed or a user
- * edited the plan or selected an alternative. A user's change does not count toward the attempt limit.
+ * edited the plan or selected an alternative. A user's change or mistaken report does not count toward the attempt
+ * limit.
  */
 export const replan = defineStep({
   id: 'replan',
@@ -51,11 +52,14 @@ export const replan = defineStep({
     const failure = episodes.findLast((episode) => episode.remediation === input.remediation && hasFailed(episode));
     const isRetry = failure?.id === proposed.id;
     const { source, reason } = initial.remediation.value;
+    // A plan that was withdrawn after a user had reported it was never tried.
+    const isUntried = approvalRequest?.value.status === 'superseded' && approvalRequest.value.report !== undefined;
+    const isSameAttempt = chosen !== undefined || isUntried;
     const options: RebuildOptions = {
       incident: initial.incident.value,
       remediation: input.remediation,
-      attempt: proposed.attempt + (chosen ? 0 : 1),
-      alternative: chosen ? proposed.alternative + 1 : 0,
+      attempt: proposed.attempt + (isSameAttempt ? 0 : 1),
+      alternative: isSameAttempt ? proposed.alternative + 1 : 0,
       previous: proposed,
       reason,
       chosen,

@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
-import { loadObjections } from '../approvals/objections.ts';
+import { findObjections } from '../approvals/objections.ts';
 import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveShortCode, isOpen } from '../approvals/requests.ts';
@@ -86,17 +86,14 @@ export const waitForApproval = defineStep({
           encryptedToken,
           acknowledged: false,
           ...(userSteps && { userSteps }),
-          ...(isSuggestion && {
-            kind: 'suggestion',
-            requiredApprovals: 1,
-            objections: await loadObjections(ports, proposal, proposal.policy),
-          }),
+          ...(isSuggestion && { kind: 'suggestion', requiredApprovals: 1 }),
           ...(confirmation && { kind: 'confirmation', confirmation }),
           // The plan already has its approvals, so one approver can answer.
           ...(confirmation && !confirmation.needsQuorum && { requiredApprovals: 1 }),
           // Without one of its steps, it is no longer the plan that they approved.
           ...(confirmation && isSkippable(proposal.plan, confirmation) && { approvalsToSkip: quorum }),
         };
+        approvalRequest.objections = await findObjections(ports, context, approvalRequest, now);
         return {
           output: { approvalRequest: id },
           writes: [

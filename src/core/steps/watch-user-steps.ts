@@ -1,9 +1,10 @@
-import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
+import type { Verification } from '../../contracts/remediation/verification.ts';
 import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
-import { loadObjections, loadPauseObjections } from '../approvals/objections.ts';
+import { findObjections } from '../approvals/objections.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { StepState } from '../execution/executors/executor.ts';
@@ -27,15 +28,14 @@ import {
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
+import { ignoreUnreadable } from '../incidents/reported-fixes/evidence.ts';
 import { combine, type Transition } from '../incidents/transitions.ts';
-import { decideAgain } from '../learning/track-record.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import type { Store } from '../platform/ports/storage.ts';
+import type { Key, Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit, readReceipt } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { getProposalFacts } from '../policy/facts.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 const id = 'watch-user-steps';
@@ -84,14 +84,16 @@ export const watchUserSteps = defineStep({
       report,
       now,
     });
-    if (conclusion === undefined && report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
     if (conclusion === undefined) {
       const seen = userSteps.positions.filter((_, order) =>
         states.slice(0, order + 1).every(({ is }) => is === 'applied'),
       );
       await updateRequest(ports, initial, request, seen, now);
-      if (request.value.kind === 'suggestion' && states.every(isWaiting))
-        await renewBaseline(ports, initial, userSteps, now);
+      if (report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
+      if (request.value.kind !== 'suggestion') return { verdict: 'wait' };
+      if (states.every(isWaiting)) await renewBaseline(ports, initial, userSteps, now);
+      else if (!request.value.takenBy && states.every((state) => isWaiting(state) || state.is === 'unknown'))
+        await renewUntakenBaseline(ports, initial, key, now);
       return { verdict: 'wait' };
     }
     const ranAfter = estimateStart(states, initial.remediation.value, report, now);
@@ -120,6 +122,9 @@ async function measureBaseline(ports: StepPorts<typeof id>, context: Remediation
 const getBaselineKey = ({ proposal: { value } }: RemediationContext) =>
   keys.verification(value.tenant, value.incident, value.id);
 
+const getUntakenKey = ({ proposal: { value } }: RemediationContext) =>
+  keys.untakenBaseline(value.tenant, value.incident, value.id);
+
 async function storeBaseline(ports: StepPorts<typeof id>, context: RemediationContext, now: Instant): Promise<void> {
   const key = getBaselineKey(context);
   if (await ports.store.get(key)) return;
@@ -138,13 +143,40 @@ async function renewBaseline(
   now: Instant,
 ): Promise<void> {
   const stored = await loadItem(ports.store, schemas.verification, getBaselineKey(context));
-  if (stored === undefined || !isBaselineOld(stored.value.startedAt, context.remediation.value.openedAt, now)) return;
-  const baseline = await measureBaseline(ports, context, now).catch((error) => {
-    if (toMendgateError(error).code === 'Internal') throw error;
-  });
+  const baseline = stored && (await measureIfOld(ports, context, stored.value, now));
+  if (stored === undefined || baseline === undefined) return;
   const states = await observeSteps(userSteps, { ports, proposal: context.proposal.value });
-  if (baseline && states.every(isWaiting))
-    await ports.store.write([updateItem(schemas.verification, stored, baseline)]);
+  if (states.every(isWaiting)) await ports.store.write([updateItem(schemas.verification, stored, baseline)]);
+}
+
+/**
+ * Measures the baseline of steps that Mendgate cannot see, until a user takes them. It is kept apart and counts only if
+ * somebody does, because a user can also run the steps unannounced, and it may then show their effect.
+ */
+async function renewUntakenBaseline(
+  ports: StepPorts<typeof id>,
+  context: RemediationContext,
+  requestKey: Key,
+  now: Instant,
+): Promise<void> {
+  const { store } = ports;
+  const key = getUntakenKey(context);
+  const stored = await loadItem(store, schemas.verification, key);
+  const latest = stored ?? (await loadItem(store, schemas.verification, getBaselineKey(context)));
+  const baseline = latest && (await measureIfOld(ports, context, latest.value, now));
+  if (baseline === undefined || (await loadItem(store, schemas.approvalRequest, requestKey))?.value.takenBy) return;
+  await store.write([upsertItem(schemas.verification, key, stored, baseline)]);
+}
+
+/** Returns undefined if the previous baseline is recent, or if the target cannot be read. */
+async function measureIfOld(
+  ports: StepPorts<typeof id>,
+  context: RemediationContext,
+  previous: Verification,
+  now: Instant,
+): Promise<Verification | undefined> {
+  if (!isBaselineOld(previous.startedAt, context.remediation.value.openedAt, now)) return undefined;
+  return measureBaseline(ports, context, now).catch(ignoreUnreadable);
 }
 
 const isWaiting = ({ is }: StepState): boolean => is === 'waiting';
@@ -165,19 +197,6 @@ async function updateRequest(
   if (isJsonEqual(next.seen, request.value.seen) && isJsonEqual(next.objections, request.value.objections)) return;
   // After a conflict, the next look tries again.
   await ports.store.write([updateItem(schemas.approvalRequest, request, next)]);
-}
-
-/** Nothing stands between a user and an undo. A plan that has started has its approvals. */
-async function findObjections(
-  ports: StepPorts<typeof id>,
-  context: RemediationContext,
-  { kind, userSteps }: ApprovalRequest,
-  now: Instant,
-): Promise<string[] | undefined> {
-  if (userSteps?.direction === 'rollback') return undefined;
-  const [proposal, facts] = [context.proposal.value, getProposalFacts(context)];
-  if (kind === 'suggestion') return loadObjections(ports, proposal, await decideAgain(ports, proposal, { facts, now }));
-  return loadPauseObjections(ports, proposal, facts, now);
 }
 
 async function buildWithdrawal(
@@ -228,7 +247,7 @@ async function buildResults(
           : [],
       },
       ...operations,
-      isSuggestion ? await buildStart(store, context, ranAfter, now) : {},
+      isSuggestion ? await buildStart(store, context, request.value, ranAfter, now) : {},
     ),
   };
 }
@@ -237,14 +256,17 @@ async function buildResults(
 async function buildStart(
   store: Store,
   context: RemediationContext,
+  { takenBy }: ApprovalRequest,
   ranAfter: Instant,
   now: Instant,
 ): Promise<Partial<Transition>> {
   const locks = await prepareLocks(store, context.proposal.value);
   const update = await buildRemediationUpdate(store, context, now, { status: 'running', reason: 'run by a user' });
   const writes = [...update, ...('writes' in locks ? locks.writes : [])];
-  const baseline = await loadItem(store, schemas.verification, getBaselineKey(context));
-  if (baseline !== undefined && ranAfter > baseline.value.startedAt)
-    writes.push(updateItem(schemas.verification, baseline, postponeStart(baseline.value, ranAfter)));
-  return { writes };
+  const stored = await loadItem(store, schemas.verification, getBaselineKey(context));
+  if (stored === undefined) return { writes };
+  const untaken = takenBy && (await loadItem(store, schemas.verification, getUntakenKey(context)))?.value;
+  const baseline = untaken && untaken.startedAt > stored.value.startedAt ? untaken : stored.value;
+  const started = ranAfter > baseline.startedAt ? postponeStart(baseline, ranAfter) : baseline;
+  return { writes: [...writes, updateItem(schemas.verification, stored, started)] };
 }

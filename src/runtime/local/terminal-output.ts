@@ -119,7 +119,7 @@ function formatPlan(request: PlanContext, readers: Readers): string[] {
       ...entries.flatMap(formatEntry),
       ...steps.flatMap((step) => {
         const isShown = !step.isReference && step.runBy === 'mendgate';
-        return [formatStep(step, steps), ...((isShown && step.command?.split('\n')) || [])];
+        return [formatStep(step, steps), ...((isShown && (step.command ?? step.template)?.split('\n')) || [])];
       }),
       ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
     ]),

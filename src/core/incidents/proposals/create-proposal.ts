@@ -14,7 +14,7 @@ export interface ProposalOptions {
   remediation: string;
   /** From 1, which is the default. */
   attempt?: number;
-  /** How often approvers have changed the plan during this attempt. Defaults to 0. */
+  /** How often users have had the plan rebuilt during this attempt. Defaults to 0. */
   alternative?: number;
   now: Instant;
 }

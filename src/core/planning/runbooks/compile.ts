@@ -101,8 +101,8 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
   if (parts.length === 0) throw createRunbookError('the condition of every step is false');
   const checks = [];
   for (const check of definition.verification) {
-    const { connection } = await withName(check, bindCommand(check, context, true));
-    checks.push({ definition: check, connection });
+    const { connection, text } = await withName(check, bindCommand(check, context, true));
+    checks.push({ definition: check, connection, preview: text });
   }
   const finalSteps: FinalStep[] = [];
   for (const { key, after, label } of endings)

@@ -79,6 +79,9 @@ export const keys = {
   operation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `OPERATION#${id}`),
   verification: (tenant: string, incident: string, proposal: string) =>
     incidentKey(tenant, incident, `VERIFICATION#${proposal}`),
+  /** The baseline of a suggested command, as it was last measured before anybody took the plan. */
+  untakenBaseline: (tenant: string, incident: string, proposal: string) =>
+    incidentKey(tenant, incident, `UNTAKEN_BASELINE#${proposal}`),
   /** The measurements that go on after a recovery. */
   recoveryWatch: (tenant: string, incident: string, proposal: string) =>
     incidentKey(tenant, incident, `RECOVERY_WATCH#${proposal}`),

@@ -57,18 +57,33 @@ async function setUp({
   return { api, server, fire: () => server.alert('QueueStuck', { queue: 'a/b?c' }) };
 }
 
-test('shows each step as a command, or as written if it needs the output of an earlier one', async () => {
+test('shows each step as a command, or as written if it needs the output of an earlier one, and then the checks', async () => {
   const { server, fire } = await setUp();
   await fire();
   const { incident } = await server.nextRequest();
   const { proposals } = IncidentDetails.parse(await server.call('GET', `incidents/${incident}`));
   const [proposal = expect.unreachable()] = proposals;
   expect(proposal.plan.location).toEqual({ context: 'demo', proposal: proposal.id });
-  expect(describeSteps(proposal).slice(-3)).toMatchObject([
+  expect(describeSteps(proposal).slice(-4)).toMatchObject([
     { command: undefined, template: expect.stringMatching(/if steps.find.outputs.job == 0:\nPOST \/never/) },
     { command: expect.stringMatching(/^curl .*\/pause /), undo: expect.stringMatching(/^curl .*\/resume /) },
     { command: undefined, template: expect.stringContaining('steps.find.outputs.job + 1') },
+    { title: 'Verify: Healthy', effect: 'read_only', template: expect.stringMatching(/^On .*:\nGET \/health/) },
   ]);
+});
+
+test('shows the instruction of a manual step to a user before the plan starts, and no text in a message', async () => {
+  const manual = 'steps:\n  - { name: Call, manual: "Ask the owner of ${{ params.queue }}" }\nverification:';
+  const { server, fire } = await setUp({
+    runbook: source.replace(/steps:.*verification:/s, () => manual),
+    usersWithEmail: ['ada'],
+  });
+  await fire();
+  const { steps } = await server.call('GET', `approvals/${(await server.nextRequest()).code}`);
+  expect(steps).toMatchObject([{ template: 'Ask the owner of a/b?c' }, { title: 'Verify: Healthy' }]);
+  const { text } = await server.until('an email', async () => server.mailbox[0]);
+  expect(text).toContain('Verify: Healthy');
+  expect(text).not.toMatch(/Ask the owner|GET \/health/);
 });
 
 test('runs a matching runbook without a cluster, and waits at each checkpoint', async () => {

@@ -6,7 +6,7 @@ import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts'
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { loadOverview } from '../../../../src/core/incidents/details.ts';
 import { describePlans } from '../../../../src/core/llm/plan-history.ts';
-import { buildStatement, buildStep, patchStep } from '../../../support/llm/agent-script.ts';
+import { buildStatement, buildStep, commandStep, patchStep } from '../../../support/llm/agent-script.ts';
 import { formatNotices, type ModelOptions, setMemory, startWithModel } from '../../../support/llm/model-server.ts';
 import { addChannel, startReceiver } from '../../../support/server/channels.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';
@@ -53,11 +53,33 @@ test('the model is told whether a plan is pending, withdrawn or applied, and its
   expect((await readHistory())[1]).toMatch(/\(by Mendgate\): succeeded\.\nIt ran, and the symptoms ended/);
 });
 
+test('the API gives the arguments of a command only to a user who has acknowledged the objections to it', async () => {
+  const command = { program: 'kubectl', args: ['exec', 'deploy/cart', '--', 'empty-cache'] };
+  const server = await startWithModel({
+    answers: [{ plan: [commandStep('Deployment/cart', command)] }],
+    configure(config) {
+      config.policy.freezes = [{ name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' }];
+    },
+  });
+  const { name, incident, planHash, objections, steps } = await server.waitForRequest();
+  const findCommand = (as: 'ada' | 'bob') =>
+    Promise.all(
+      ['approvals', `approvals/${name}`, `incidents/${incident}`].map(
+        async (path) =>
+          JSON.stringify((await server.send('GET', `/api/v1/${path}`, { as })).body).match(/.{80}empty-cache/)?.[0],
+      ),
+    );
+  expect(steps).toMatchObject([{ withheld: 'objections' }]);
+  await server.post(`approvals/${name}/take`, { planHash, acknowledged: objections });
+  expect(await findCommand('bob')).toEqual([undefined, undefined, undefined]);
+  expect(await findCommand('ada')).not.toContain(undefined);
+});
+
 describe('a stopgap', () => {
   const advice = 'Make the arena smaller.';
   const smallArena = patchStep('Deployment/cart', { path: 'containers[app].env[ARENA].value', value: 'small' });
 
-  test('is shown as one, ends as mitigated, and leaves the lasting fix to ask for', async () => {
+  test('is shown as one, ends as mitigated, and leaves the lasting fix to ask for, which gets a verdict', async () => {
     const lastingFix = { advice, plan: [smallArena] };
     const server = await startWithModel({ answers: [{ ...setMemory('128Mi'), lastingFix }] });
     const resolved = JSON.parse(JSON.stringify(server.alertPayload()).replaceAll('firing', 'resolved'));
@@ -80,7 +102,9 @@ describe('a stopgap', () => {
     expect([plan.diff, plan.lastingFix]).toEqual([expect.stringContaining('ARENA'), undefined]);
     await server.decideNext('approved', undefined, { confirm: true });
     await server.until('the second write', async () => server.appliedCount() === 2 || undefined);
-    expect([(await server.finish()).status, server.errors]).toEqual(['closed', []]);
+    const ended = await server.finish();
+    expect([getStatusName(ended), server.errors]).toEqual(['recovered', []]);
+    expect(ended.reason).toContain('The symptoms have stayed away since their mitigation');
   });
 });
 

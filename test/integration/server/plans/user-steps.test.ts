@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
-import { leaveToUser, type PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { leaveToUser } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
@@ -10,7 +10,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem } from '../../../support/server/http.ts';
-import { addPreparation, allowPreparation, breakWeb, withSteps } from '../../../support/server/plans.ts';
+import { addPreparation, allowPreparation, breakWeb, emptyCache, withSteps } from '../../../support/server/plans.ts';
 import { type TestServer, tenant } from '../../../support/server/test-server.ts';
 import { inAssistantMode, startUserStepServer, withoutWriteAccess } from '../../../support/server/user-steps.ts';
 
@@ -38,22 +38,14 @@ function resolveAlerts(server: Awaited<ReturnType<typeof startUserStepServer>>) 
   return server.deliver({ ...payload, status: 'resolved', alerts });
 }
 
-/** Replaces the fix with a command, whose effect Mendgate cannot see. */
-const withCommand = (ports: Ports) =>
-  withSteps(ports, async (steps) =>
-    steps.map(
-      ({ ref }): PlanStep => ({
-        type: 'command',
-        title: 'Empty the cache',
-        ref,
-        effect: 'irreversible',
-        idempotent: false,
-        source: 'llm',
-        command: { program: 'kubectl', args: ['exec', 'deploy/cart', '--', 'empty-cache'] },
-        byUser: { reason: 'it runs no command in a pod' },
-      }),
-    ),
-  );
+const withCommand = (ports: Ports) => withSteps(ports, emptyCache);
+
+async function beginFreeze(server: Awaited<ReturnType<typeof startUserStepServer>>) {
+  const { value, stamp } = await server.ports.settings.read(tenant, 'policy');
+  const freezes = [{ name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' }];
+  const headers = { 'if-match': `"${stamp.version}"` };
+  await server.send('PUT', '/api/v1/settings/policy', { as: 'owner', body: { ...value, freezes }, headers });
+}
 
 describe('a suggested plan', () => {
   test.for([
@@ -83,15 +75,43 @@ describe('a suggested plan', () => {
     expect([(await reload(server, request)).status, server.appliedCount()]).toEqual(['pending', 0]);
   });
 
-  test('is suggested again if the change that a user has reported never arrives', async () => {
+  test('still shows its command after a report, until the change arrives', async () => {
     const server = await startUserStepServer();
     const request = await server.openApprovalRequest();
+    const readSteps = async () =>
+      (await server.send('GET', `/api/v1/approvals/${request.code}`, { as: 'ada' })).body.steps;
     await server.report(request, 'ada');
-    expect((await server.untilNextRequest(request)).kind).toBe('suggestion');
+    await pass(server, 10);
+    expect(await readSteps()).toMatchObject([{ hasRun: false, command: expect.stringContaining('kubectl') }]);
+    await server.runSteps(request);
+    await pass(server, 20);
+    expect(await readSteps()).toEqual([expect.not.objectContaining({ command: expect.anything() })]);
+  });
+
+  test('is suggested again at once, as the same attempt, if the change that a user has reported never arrives', async () => {
+    const server = await startUserStepServer({
+      config: (all) => inAssistantMode({ ...all, workflow: { ...all.workflow, maxAttempts: 1 } }),
+    });
+    const request = await server.openApprovalRequest();
+    await server.report(request, 'ada');
+    const next = await server.untilNextRequest(request);
+    const withdrawnAt = server.listEvents('plan_invalidated')[0]?.at ?? '';
+    expect([next.kind, secondsBetween(withdrawnAt, next.openedAt) < 5]).toEqual(['suggestion', true]);
     expect((await reload(server, request)).withdrawnBecause).toBe(
       'the change that ada reported did not reach Deployment cart',
     );
     expect(server.listEvents('verification_completed')).toEqual([]);
+  });
+
+  test('is looked at less often the longer its remediation has waited, also after it was suggested again', async () => {
+    const server = await startUserStepServer();
+    const first = await server.openApprovalRequest();
+    server.advance(1500);
+    await server.report(first, 'ada');
+    const next = await server.untilNextRequest(first);
+    await pass(server, 60);
+    // Each look renews the token. In the first minute of a remediation, there are twelve.
+    expect((await reload(server, next)).generation).toBeLessThan(7);
   });
 
   test('is withdrawn with the reason when its target is edited in another way', async () => {
@@ -164,6 +184,20 @@ describe('a suggested plan of which a user has run only the first step', () => {
   });
 });
 
+test('an object of the same name that somebody else has created is not taken for the planned one', async () => {
+  const server = await startUserStepServer({
+    config: inAssistantMode,
+    wrapPorts: (ports) =>
+      withSteps(ports, async (steps, cluster) => (await addPreparation(steps, cluster)).slice(0, 1)),
+  });
+  const request = await server.openApprovalRequest();
+  const metadata = { namespace: 'shop', name: 'extra' };
+  const other = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [{ port: 81 }] } };
+  await server.demo.cluster('executor').create(other, { dryRun: false, manager: 'kubectl-create' });
+  await pass(server, 10);
+  expect((await reload(server, request)).withdrawnBecause).toBe('another client has already created Service extra');
+});
+
 test('a report does not stand in for a change while the read of its target fails', async () => {
   let isDown = false;
   const timeOut = () => Promise.reject(new MendgateError('Unavailable', 'the request timed out', 'Try again.'));
@@ -218,6 +252,24 @@ describe('a command whose effect Mendgate cannot see', () => {
     expect(detail.verdict).toBe('no_effect');
   });
 
+  test.for([
+    ['no credit if the fault had ended before it was taken', false],
+    ['credit if the fault ended after it was taken', true],
+  ] as const)('gets %s', async ([_, isTakenFirst]) => {
+    const server = await startUserStepServer({ wrapPorts: withCommand });
+    const request = await server.openApprovalRequest();
+    await pass(server, 70);
+    if (isTakenFirst) await server.take(request, 'ada');
+    await setMemoryLimit(server, '512Mi');
+    await resolveAlerts(server);
+    await pass(server, 300);
+    await server.take(request, 'ada');
+    await server.report(request, 'ada');
+    await server.untilEnded();
+    const [episode] = await loadEpisodes(server.ports.store, tenant, request.incident);
+    expect(episode?.outcome).toBe(isTakenFirst ? 'success' : 'unknown');
+  });
+
   test('can still be reported after it has resolved the alert', async () => {
     const server = await startUserStepServer({ wrapPorts: withCommand });
     const request = await server.openApprovalRequest();
@@ -229,22 +281,40 @@ describe('a command whose effect Mendgate cannot see', () => {
   });
 });
 
-test('a freeze that begins while a plan is suggested must be acknowledged, and the other approvers are told', async () => {
-  const server = await startUserStepServer({ config: inAssistantMode, usersWithEmail: ['ada', 'bob'] });
-  const request = await server.openApprovalRequest();
-  const { value, stamp } = await server.ports.settings.read(tenant, 'policy');
-  const freezes = [{ name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' }];
-  const headers = { 'if-match': `"${stamp.version}"` };
-  await server.send('PUT', '/api/v1/settings/policy', { as: 'owner', body: { ...value, freezes }, headers });
-  const objections = await server.until('an objection', async () => (await reload(server, request)).objections);
-  expect(objections).toEqual([expect.stringContaining('launch')]);
+describe('a freeze that begins while a plan is suggested', () => {
+  async function suggestAndFreeze() {
+    const server = await startUserStepServer({ config: inAssistantMode, usersWithEmail: ['ada', 'bob'] });
+    const request = await server.openApprovalRequest();
+    await beginFreeze(server);
+    const listNotified = (deed: string) =>
+      server.mailbox
+        .filter(({ text }) => text.includes(deed) && text.includes('although the policy objects'))
+        .map(({ to }) => to);
+    return { server, request, listNotified };
+  }
 
-  expectProblem(await server.take(request, 'ada'), 412, 'PreconditionFailed');
-  expect((await server.take(request, 'ada', { acknowledged: objections })).status).toBe(200);
-  await pass(server, 10);
-  expect(server.listEvents('steps_taken')).toMatchObject([{ detail: { acknowledged: objections } }]);
-  const notices = server.mailbox.filter(({ text }) => text.includes('although the policy objects'));
-  expect(notices.map(({ to }) => to)).toEqual(['bob@example.com']);
+  test('shows on the request', async () => {
+    const { server, request } = await suggestAndFreeze();
+    const objections = await server.until('an objection', async () => (await reload(server, request)).objections);
+    expect(objections).toEqual([expect.stringContaining('launch')]);
+  });
+
+  test('must be acknowledged from its first moment, and the other approvers are told', async () => {
+    const { server, request, listNotified } = await suggestAndFreeze();
+    expect(expectProblem(await server.take(request, 'ada'), 412, 'PreconditionFailed').detail).toContain('launch');
+    const { objections } = await reload(server, request);
+    expect((await server.take(request, 'ada', { acknowledged: objections })).status).toBe(200);
+    await pass(server, 10);
+    expect(server.listEvents('steps_taken')).toMatchObject([{ detail: { acknowledged: objections } }]);
+    expect(listNotified('ada will run')).toEqual(['bob@example.com']);
+  });
+
+  test('does not stop a report, of which the other approvers are told', async () => {
+    const { server, request, listNotified } = await suggestAndFreeze();
+    expect((await server.report(request, 'ada')).status).toBe(200);
+    await pass(server, 10);
+    expect(listNotified('ada has run')).toEqual(['bob@example.com']);
+  });
 });
 
 async function pauseMixedPlan() {

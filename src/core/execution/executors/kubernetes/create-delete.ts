@@ -35,12 +35,15 @@ export const createExecutor: Executor<CreateStep> = {
 
   async observe({ ref }, context) {
     const object = await readObject(context, ref);
-    if (context.direction === 'rollback') return { is: object === undefined ? 'applied' : 'waiting' };
+    // The rendered command marks the object as Mendgate's own write does.
+    const isOwn = object !== undefined && isCreatedByPlan(object, context);
+    if (context.direction === 'rollback') return { is: isOwn ? 'waiting' : 'applied' };
     // An object that an earlier step deletes is not the new one.
     const isOld = context.proposal.plan.steps.some(
       (step) => step.type === 'kubernetes.delete' && step.uid === object?.metadata.uid,
     );
     if (object === undefined || isOld) return { is: 'waiting' };
+    if (!isOwn) return { is: 'stale', message: `another client has already created ${formatName(ref)}` };
     return { is: 'applied', output: { contentHash: hashContent(object) } };
   },
 
