@@ -1,9 +1,10 @@
 // A log can tell a model to advise an attacker's image or host. Such a name is marked.
-import topLevelDomains from 'tlds' with { type: 'json' };
+
 import { escapeRegExp } from '../../contracts/common/text.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { isTopLevelDomain } from '../actions/safety/effects/names.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import { asRecord } from '../evidence/state/parse.ts';
@@ -18,13 +19,6 @@ export const unknownMark = ' [not in the configuration]';
 export const unverifiedMark = ' [unverified]';
 /** In an explanation, follows what can be run or followed, and is only in the cited evidence. */
 export const quotedMark = ' [quoted from the evidence, not advice]';
-
-/** Source: IANA's root zone and the special-use names of RFC 6761. A few more often end a file's or a field's name. */
-const domains = new Set(
-  [...topLevelDomains, 'example', 'internal', 'invalid', 'local', 'svc', 'test'].filter(
-    (domain) => !['java', 'md', 'name', 'properties', 'py'].includes(domain),
-  ),
-);
 
 /** A URL, an ARN, an address, an image, a dotted name, or the name after a kind of identity. */
 const namePattern =
@@ -47,7 +41,7 @@ export const toConfiguration = (value: unknown): Configuration => ({
 export function listSettings({ kind, metadata: { name, namespace = '' }, spec, data, status, endpoints }: KubeObject) {
   if (kind === 'Event') return [];
   // Service cart in namespace shop is not the owner of the public domain cart.shop.
-  const suffixes = [...(domains.has(namespace) ? [] : ['']), '.svc', '.svc.cluster.local'];
+  const suffixes = [...(isTopLevelDomain(namespace) ? [] : ['']), '.svc', '.svc.cluster.local'];
   return [
     name,
     suffixes.map((suffix) => `${name}.${namespace}${suffix}`),
@@ -58,7 +52,7 @@ export function listSettings({ kind, metadata: { name, namespace = '' }, spec, d
   ];
 }
 
-/** Returns the configuration in some evidence. */
+/** Returns the configuration in the evidence of the rules. It is only for prose: a step has the names of its own target. */
 export const readConfiguration = memoizeByObject(({ reads, aws }: ClusterStateRecord) => {
   const parts = reads.flatMap(({ result }): unknown[] => {
     if (result.is === 'changes')
@@ -87,7 +81,8 @@ export async function loadConfiguration(
 function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
   if (isIdentity || name.startsWith('arn:')) return name;
   const [, scheme, host = '', path = '', tag] = /^([\w+]+:\/\/)?([^/:]*)(?::\d+)?([^:]*)(?::(.+))?/.exec(name) ?? [];
-  const isHost = /^\d+(?:\.\d+){3}$/.test(host) || (host.includes('.') && domains.has(host.split('.').at(-1) ?? ''));
+  const isHost =
+    /^\d+(?:\.\d+){3}$/.test(host) || (host.includes('.') && isTopLevelDomain(host.split('.').at(-1) ?? ''));
   // A URL can lead elsewhere through its user name, or through another URL in its query.
   if (scheme !== undefined) return /@|:\/\//.test(name.slice(scheme.length)) ? name : host;
   // An image has a path, and a registry or a tag. `main.go:12` and `pod/cart` have not.
@@ -107,13 +102,6 @@ function findUnknownPart(text: string, match: string, offset: number, configurat
   const part = findOwnedPart(trimPunctuation(match).toLowerCase(), isIdentity);
   return part === undefined || hasWholeName(configuration, part) ? undefined : part;
 }
-
-/** Lists the images, addresses and identities in a text that the configuration does not have as a whole. */
-export const listUnknownNames = (text: string, configuration: Configuration | undefined) =>
-  [...text.matchAll(namePattern)].flatMap(({ 0: match, index }) => {
-    const part = findUnknownPart(text, match, index, configuration);
-    return part === undefined ? [] : { name: trimPunctuation(match), part };
-  });
 
 /**
  * Marks each image, address and identity in a text that the configuration does not have as a whole. Without one, it marks all.

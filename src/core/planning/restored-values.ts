@@ -14,7 +14,7 @@ import type { ActionDraft, Write } from '../actions/action.ts';
 import { isReleaseMetadata } from '../actions/safety/effects/describe-edit.ts';
 import { compareLines, type FieldEdit, listFieldEdits } from '../actions/safety/effects/field-edits.ts';
 import { isCommandWord } from '../actions/safety/effects/quoting.ts';
-import { describeSurroundings, findReservedKind } from '../actions/safety/effects/reserved.ts';
+import { isCode } from '../actions/safety/effects/text-edits.ts';
 import { getWrittenObject, isEdit } from '../actions/sequence.ts';
 import { findAwsView } from '../evidence/aws/view.ts';
 import { isPosition, isWithin, listFields } from '../evidence/changes/fields.ts';
@@ -50,7 +50,7 @@ export function recognizeRestore(
   if (undone === undefined)
     return {
       call,
-      draft: { ...draft, writes: draft.writes.map((write) => attributeFields(write, candidates, cluster)) },
+      draft: { ...draft, writes: draft.writes.map((write) => attributeFields(write, candidates)) },
     };
   const { release } = undone;
   const source = isTrusted(call.source) ? call.source : undone.source;
@@ -79,7 +79,7 @@ function chooseSource(draft: ActionDraft, release: Suspect, cluster: ClusterStat
   const blamed = listBlamedParts(release);
   if (!onlyRestores(draft, blamed, cluster) || !undoesAll(draft, blamed, cluster)) return 'earlier';
   const composesCommand = draft.writes.some((write) =>
-    listEdits(write).some((edit) => isCommand(write, edit, cluster) && !isRestoredWhole(write, edit, parts)),
+    listEdits(write).some((edit) => isCode(edit) && !isRestoredWhole(write, edit, parts)),
   );
   return composesCommand ? 'earlier' : 'history';
 }
@@ -92,9 +92,9 @@ function listBlamedParts(release: Suspect): ReleasePart[] {
 }
 
 /** Records the source of each restored field of a write, in a draft that also does something else. */
-function attributeFields(write: Write, candidates: readonly Candidate[], cluster: ClusterState): Write {
+function attributeFields(write: Write, candidates: readonly Candidate[]): Write {
   const sources = (candidates.length > 0 ? listEdits(write) : []).flatMap((edit) => {
-    const match = candidates.find(({ release }) => isRestoredEdit(write, edit, listParts(release), cluster));
+    const match = candidates.find(({ release }) => isRestoredEdit(write, edit, listParts(release)));
     const known = write.fieldSources?.[edit.id] ?? write.source;
     return match && !(known && isTrusted(known)) ? [[edit.id, match.source] as const] : [];
   });
@@ -116,7 +116,7 @@ function onlyRestores(
     const edits = listEdits(write);
     // A restart that loads a restored ConfigMap belongs to its revert.
     if (edits.length === 0) return write.verb === 'patch' && write.rollBackLast === true;
-    return edits.every((edit) => isRestoredEdit(write, edit, parts, cluster));
+    return edits.every((edit) => isRestoredEdit(write, edit, parts));
   };
   const isRestoringStep = (step: (typeof steps)[number]) => {
     if (step.type !== 'aws.change') return false;
@@ -156,11 +156,8 @@ function revert<T>(object: T, changes: readonly FieldDiff[]): T | undefined {
   return fields.length > 0 && result.is === 'reverted' ? result.object : undefined;
 }
 
-const isCommand = ({ object }: Write, edit: FieldEdit, cluster: ClusterState): boolean =>
-  findReservedKind(edit, describeSurroundings({ cluster, getAfter: cluster.get }, toTarget(object))) === 'command';
-
-const isRestoredEdit = (write: Write, edit: FieldEdit, parts: readonly ReleasePart[], cluster: ClusterState): boolean =>
-  isRestoredWhole(write, edit, parts) || undoesHunks(write, edit, parts, cluster);
+const isRestoredEdit = (write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean =>
+  isRestoredWhole(write, edit, parts) || undoesHunks(write, edit, parts);
 
 /** Whether the whole value that an edit belongs to is as it was before these changes. */
 function isRestoredWhole(write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean {
@@ -195,14 +192,21 @@ function locateWholeValue(edit: FieldEdit, present: KubeObject, earlier: KubeObj
   return [path];
 }
 
-/** Whether an edit of a text undoes some of the recorded hunks, each as a whole, and does nothing else. */
-function undoesHunks(write: Write, edit: FieldEdit, parts: readonly ReleasePart[], cluster: ClusterState): boolean {
+/** Whether an edit of a text undoes some of the recorded hunks, or puts back some of their lines, and does nothing else. */
+function undoesHunks(write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean {
   const hunks = listChanges(parts, toTarget(write.object)).filter(({ context }) => context !== undefined);
   const readWithout = (changes: FieldDiff[]) => listFields(revert(write.object, changes)).get(edit.id)?.text;
-  const undone = hunks.filter((hunk) => !isInEffect(getWrittenObject(write), hunk));
-  if (edit.after === undefined || readWithout(undone) !== edit.after) return false;
-  if (!isCommand(write, edit, cluster)) return true;
+  const earlier = readWithout(hunks);
+  if (edit.after === undefined || earlier === undefined) return false;
+  const made = compareLines(edit);
+  const whole = compareLines({ before: edit.before, after: earlier });
   // The history records adjacent assignments separately, but in a script they are one hunk.
-  const scriptHunks = compareLines({ before: edit.before, after: readWithout(hunks) });
-  return compareLines(edit).every((made) => scriptHunks.some((hunk) => isJsonEqual(made, hunk)));
+  if (isCode(edit)) return made.every((item) => whole.some((hunk) => isJsonEqual(item, hunk)));
+  if (readWithout(hunks.filter((hunk) => !isInEffect(getWrittenObject(write), hunk))) === edit.after) return true;
+  // Each line is back in its own place if the edit is a part of the shortest way to the earlier text.
+  const rest = compareLines({ before: edit.after, after: earlier });
+  return made.every(({ added }) => added.length > 0) && countLines(made) + countLines(rest) === countLines(whole);
 }
+
+const countLines = (replacements: ReturnType<typeof compareLines>): number =>
+  replacements.flatMap(({ removed, added }) => [...removed, ...added]).length;

@@ -34,6 +34,7 @@ import {
   type Workload,
 } from '../workloads/workload.ts';
 import { type Effect, type EffectivePlan, listEffects, listRemovedPods } from './effects/effects.ts';
+import { isOpaqueKind } from './effects/reserved.ts';
 
 /** Something that is wrong in the incident. */
 export interface KnownFault {
@@ -211,7 +212,7 @@ function findRestored(earlier: readonly Revision[], { spec }: PodTemplate): Revi
 const isSameTemplate = (a: PodTemplate, b: PodTemplate): boolean =>
   isJsonEqual(a.spec, b.spec) && isJsonEqual(a.metadata?.annotations ?? {}, b.metadata?.annotations ?? {});
 
-/** Lists the settings that a plan changes, wherever they are written: in a pod template, a ConfigMap or an AWS resource. */
+/** Lists the settings that a plan changes, wherever they are written: in a pod template, a ConfigMap, or any other resource. */
 export function listChangedSettings({
   workloads,
   objects,
@@ -233,7 +234,10 @@ export function listChangedSettings({
   const inAws = effects.flatMap(({ resource, field }) =>
     field && isAwsResource(resource) ? { name: field.name, before: field.before, after: field.after, resource } : [],
   );
-  return [...inConfigMaps, ...inWorkloads, ...inAws];
+  const inOthers = effects.flatMap(({ resource, field }) =>
+    field && isOpaqueKind(resource.kind) ? { name: field.id, before: field.before, after: field.after, resource } : [],
+  );
+  return [...inConfigMaps, ...inWorkloads, ...inAws, ...inOthers];
 }
 
 /** Finds what a plan does to a workload. */

@@ -16,6 +16,7 @@ import type { ActionRefusal } from '../../actions/action.ts';
 import { draftAction } from '../../actions/draft.ts';
 import { findAction } from '../../actions/registry.ts';
 import { checkSafety } from '../../actions/safety/check-safety.ts';
+import { computeEffect } from '../../actions/safety/effect.ts';
 import { unknownEffect } from '../../actions/safety/rules/unknown-effects.ts';
 import { findSuspect } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { draftResult } from '../../diagnosis/causes/derive.ts';
@@ -31,6 +32,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { listCandidates } from './candidates.ts';
 import { getParamsSchema, listOfferedActions, ProposedPatch, toParamsJsonSchema } from './catalog.ts';
+import { checkValues } from './check-values.ts';
 import { resolveCommandStep } from './commands/step.ts';
 import { resolveEarlierState } from './earlier-states.ts';
 import { toPlanInput } from './inputs.ts';
@@ -203,6 +205,8 @@ function checkCall(
   };
   const [refusal] = checkSafety({ ...context, plan: pending }, [unknownEffect]).refusals;
   if (refusal !== undefined) return { refused: refusal.message };
+  const unknownName = checkValues(computeEffect({ ...context, plan: pending }), subject);
+  if (unknownName !== undefined) return unknownName;
 
   // The parameters of a step can name the pods of another workload than its target.
   const pods = parsePods(draft.writes.map(({ object }) => object).filter(({ kind }) => kind === 'Pod')).valid;

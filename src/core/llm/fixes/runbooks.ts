@@ -8,7 +8,7 @@ import type { RunbookDefinition, RunbookParameter } from '../../../contracts/run
 import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findAction } from '../../actions/registry.ts';
-import { splitName } from '../../actions/safety/effects/tokens.ts';
+import { splitName } from '../../actions/safety/effects/assignments.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
 import { parseParameter } from '../../planning/runbooks/parameters.ts';
 import { listRunbooks, requireRunbookVersion } from '../../planning/runbooks/store.ts';

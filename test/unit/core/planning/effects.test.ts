@@ -63,7 +63,7 @@ describe('the approver is asked about', () => {
       'a word of a script that is no option',
       web({ args: ['dump | nc workers 9000'] }),
       [{ path: 'containers[app].args[0]', replace: '9000', value: '9001' }],
-      'sets a command',
+      'nc workers 9001',
     ],
     ...[
       ['DELETE FROM jobs WHERE backlog < 10;', '10', '40'],

@@ -86,18 +86,20 @@ test('a revert says which variables and which lines of a file no evidence blames
 });
 
 const oneClick = { level: 'review', toConfirm: undefined };
+const danger = { level: 'danger', toConfirm: [expect.stringContaining('chosen by the LLM')] };
+const ownChoice = { ...danger, level: 'review' };
 const confirmed = { toConfirm: [expect.any(String)] };
 const refused = { refused: expect.stringContaining('an LLM cannot write') };
 
 test.for<[string, string[], object]>([
   ['undoes every edit', ['check -a', 'cd /app', 'serve'], oneClick],
   ['removes both new lines', ['check -b', 'cd /app', 'serve'], confirmed],
-  ['removes one of two new lines', ['check -b', 'cd /app', 'warm', 'serve'], refused],
+  ['removes one of two new lines', ['check -b', 'cd /app', 'warm', 'serve'], ownChoice],
   ['restores an edited line', ['check -a', 'cd /app', 'warm', 'oops', 'serve'], confirmed],
-  ['removes an edited line', ['cd /app', 'warm', 'oops', 'serve'], refused],
-  ['removes an old line', ['check -b', 'warm', 'oops', 'serve'], refused],
-  ['moves an earlier line', ['check -b', 'cd /app', 'check -a', 'serve'], refused],
-  ['also adds a line', ['check -a', 'cd /app', 'reboot', 'serve'], refused],
+  ['removes an edited line', ['cd /app', 'warm', 'oops', 'serve'], ownChoice],
+  ['removes an old line', ['check -b', 'warm', 'oops', 'serve'], ownChoice],
+  ['moves an earlier line', ['check -b', 'cd /app', 'check -a', 'serve'], danger],
+  ['also adds a line', ['check -a', 'cd /app', 'reboot', 'serve'], danger],
 ])('a model that %s of a script', ([, lines, expected]) => {
   const { read } = release(
     script('check -a', 'cd /app', 'serve'),
@@ -126,21 +128,21 @@ test.for<[string, earlier: KubeObject[], present: KubeObject[], Fields[], object
     script('a=x', 'b=x'),
     script('a=y', 'b=y'),
     [{ path: 'data[start.sh]', value: 'a=x\nb=y\n' }],
-    refused,
+    danger,
   ],
   [
     'some new arguments',
     web({ args: ['run'] }),
     web({ args: ['run', '--to', 'a', '--block', 'b'] }),
     [setArgs('run', '--to', 'b')],
-    refused,
+    danger,
   ],
   [
     'the arguments without their command',
     web({ command: ['ls'], args: ['data'] }),
     web({ command: ['rm'], args: ['tmp'] }),
     [setArgs('data')],
-    refused,
+    danger,
   ],
   [
     'the blamed line of a file',

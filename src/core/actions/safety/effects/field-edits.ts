@@ -1,4 +1,4 @@
-// Compares two versions of an object by field, and of a field by line and by token.
+// Compares two versions of an object by field, and of a field by line.
 
 import { diffArrays } from 'diff';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
@@ -11,7 +11,6 @@ import {
 } from '../../../evidence/changes/fields.ts';
 import { diffSettings, readConfigMapSettings } from '../../../evidence/settings/settings.ts';
 import { restartAnnotations } from '../../restart.ts';
-import { splitTokens, type Token } from './tokens.ts';
 
 /** A changed field, with the settings that it holds. */
 export interface FieldEdit extends ChangedField {
@@ -80,35 +79,23 @@ function listSettings({ path, schema, name, before, after }: ChangedField): stri
   return [name, ...diffSettings(read(before), read(after)).map((setting) => setting.name)];
 }
 
-/** Some items that are removed, and those that take their place. */
-export interface Replacement<T> {
-  removed: T[];
-  added: T[];
+/** Some lines that are removed, and those that take their place. */
+interface Replacement {
+  removed: string[];
+  added: string[];
 }
 
-function listReplacements<T>(before: T[], after: T[], comparator: (a: T, b: T) => boolean): Replacement<T>[] {
-  const parts = diffArrays(before, after, { comparator, maxEditLength });
+/** Compares the lines of a field. */
+export function compareLines(edit: Pick<FieldEdit, 'before' | 'after'>): Replacement[] {
+  const [before = [], after = []] = [edit.before?.split('\n'), edit.after?.split('\n')];
+  const parts = diffArrays(before, after, { maxEditLength });
   if (parts === undefined) return [{ removed: before, added: after }];
-  const groups: Replacement<T>[] = [{ removed: [], added: [] }];
+  const groups: Replacement[] = [{ removed: [], added: [] }];
   for (const { added, removed, value } of parts) {
     if (added || removed) groups.at(-1)?.[added ? 'added' : 'removed'].push(...value);
     else groups.push({ removed: [], added: [] });
   }
   return groups.filter(({ added, removed }) => added.length + removed.length > 0);
-}
-
-/** Compares the lines of a field. */
-export const compareLines = ({ before, after }: Pick<FieldEdit, 'before' | 'after'>): Replacement<string>[] =>
-  listReplacements(before?.split('\n') ?? [], after?.split('\n') ?? [], Object.is);
-
-/** Compares the tokens of a field. A comment in a file has none, so removing its sign adds them all. */
-export function compareTokens(edit: FieldEdit): Replacement<Token>[] {
-  const isFile = `${edit.before}${edit.after}`.includes('\n');
-  const isComment = (line: string) => isFile && edit.path[0] === 'data' && /^\s*(?:#|;|\/\/)/.test(line);
-  const split = (lines: string[]) =>
-    lines.flatMap((line) => (isComment(line) ? [] : splitTokens(line, isFile ? '' : edit.name)));
-  const isSame = (a: Token, b: Token) => a.text === b.text && a.type === b.type;
-  return compareLines(edit).flatMap(({ removed, added }) => listReplacements(split(removed), split(added), isSame));
 }
 
 /** The places in Kubernetes and AWS whose content only an application or a controller interprets. */

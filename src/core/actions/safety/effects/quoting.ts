@@ -113,7 +113,8 @@ interface CommandLine {
   usesEntrypoint: boolean;
 }
 
-function listCommandWords(fields: ReadonlyMap<string, Field>, owner: FieldPath): CommandLine {
+/** Lists the words of the command line of a container, a probe or a lifecycle hook. */
+export function listCommandWords(fields: ReadonlyMap<string, Field>, owner: FieldPath): CommandLine {
   const own = [...fields.values()].filter(
     (field) => isCommandWord(field) && isJsonEqual(field.path.slice(0, -2), owner),
   );

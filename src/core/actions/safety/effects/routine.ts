@@ -4,10 +4,11 @@ import { isFromCluster, isRestored } from '../../../../contracts/remediation/val
 import { listKeys } from '../../../evidence/changes/fields.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { findWorkloadChange, type PlanEffect } from '../effect.ts';
-import { isIncrease, listResizes } from './amounts.ts';
+import { isIncrease, listFieldResizes } from './amounts.ts';
 import type { Edit } from './effects.ts';
 import { type FieldEdit, isApplicationSetting } from './field-edits.ts';
 import { bypassesReceiver } from './receivers.ts';
+import { isOpaqueKind } from './reserved.ts';
 
 /** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
 const capacityFields = [
@@ -15,6 +16,12 @@ const capacityFields = [
   /^spec\.(?:allocatedStorageGiB|memorySize|reservedConcurrency)$/,
   /\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$/,
   /Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/,
+];
+
+/** The fields of a custom resource that can only be a number of replicas, or an amount of resources. */
+const customCapacityFields = [
+  /\.(?:replicas|instances|replicaCount|m(?:in|ax)Replica(?:s|Count))$/,
+  /\.resources\.(?:limits|requests)\.(?:cpu|memory|storage)$|\.storage\.size$/,
 ];
 
 /** The fields whose earlier value is routine: capacities, images, probes, and their counterparts in ECS and Lambda. */
@@ -45,7 +52,7 @@ const isAmong = (patterns: readonly RegExp[], { schema }: FieldEdit): boolean =>
 /** Whether an edit is routine in itself. The rules `replicas` and `interruption` check the pods that it adds or replaces. */
 export function isRoutineEdit(plan: PlanEffect, edit: Edit): boolean {
   const { field, source, resource } = edit;
-  if (isApplicationSetting(field) || isWholeContainer(field)) return false;
+  if (isApplicationSetting(field) || isWholeContainer(field) || isOpaqueKind(resource.kind)) return false;
   const isEarlierValue = isRestored(source) || findWorkloadChange(plan, resource)?.restored !== undefined;
   if (isEarlierValue && isAmong(restorableFields, field)) return true;
   if (!isAmong(placementFields, field)) return isBoundedIncrease(plan, edit);
@@ -59,10 +66,17 @@ export const isWholeContainer = ({ schema, before, after }: FieldEdit): boolean 
 /** Whether an edit is a bounded increase of a capacity in the platform's schema. No application's setting is one. */
 export function isBoundedIncrease(plan: PlanEffect, edit: Edit): boolean {
   const { field } = edit;
-  if (!isAmong(capacityFields, field) || !isIncrease(field)) return false;
-  if (field.schema.includes('Probe.') && !isProbeBounded(plan, edit)) return false;
+  if (isOpaqueKind(edit.resource.kind) || !isAmong(capacityFields, field) || !isWithinBound(field)) return false;
+  return !field.schema.includes('Probe.') || isProbeBounded(plan, edit);
+}
+
+/** Whether an edit of a custom resource is a bounded increase of a capacity. Its controller can still do more with that. */
+export const isCustomCapacity = ({ field }: Edit): boolean =>
+  isAmong(customCapacityFields, field) && isWithinBound(field);
+
+function isWithinBound(field: FieldEdit): boolean {
   const bound = field.schema.includes('.resources.') ? maxResourceFactor : maxFactor;
-  return listResizes(field).every(({ factor = 0 }) => factor <= bound);
+  return isIncrease(field) && listFieldResizes(field).every(({ factor = 0 }) => factor <= bound);
 }
 
 /** The period and the threshold of a probe multiply, so its total time has the same bound as each of them. */

@@ -16,6 +16,7 @@ import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
+import { isOpaqueKind } from '../effects/reserved.ts';
 import { adviseAgainst, confirm, confirmDanger, doubt, type Objection, type SafetyRule } from '../rule.ts';
 
 /** What a change allows, as a clause. It is a known danger only if a protection certainly ends. */
@@ -36,10 +37,10 @@ const secretReference = /\.(?:secretKeyRef\.name|secretRef\.name|secret\.(?:secr
 
 /** Fields of a pod template, and the changes to them that give its pods more access. The first match decides. */
 const podFields: [field: RegExp, effect: string, widens: Test][] = [
-  [/^spec\.serviceAccountName$/, 'run as another ServiceAccount', always],
-  [/^spec\.automountServiceAccountToken$/, 'get a token for the Kubernetes API', isNotFalse],
-  [/^spec\.host(?:Network|PID|IPC)$|\.hostPath\.path$|\.hostPort$/, 'get access to their node', isSet],
-  [/^spec\.hostUsers$/, 'get access to their node', isNotFalse],
+  [/\.serviceAccountName$/, 'run as another ServiceAccount', always],
+  [/\.automountServiceAccountToken$/, 'get a token for the Kubernetes API', isNotFalse],
+  [/\.host(?:Network|PID|IPC)$|\.hostPath\.path$|\.hostPort$/, 'get access to their node', isSet],
+  [/\.hostUsers$/, 'get access to their node', isNotFalse],
   [secretReference, 'can read a Secret', isSet],
   [
     /securityContext\.(?:privileged|capabilities\.add\.\d+|sysctls\..*|windowsOptions\.hostProcess)$/,
@@ -54,7 +55,7 @@ const podFields: [field: RegExp, effect: string, widens: Test][] = [
     'get more privileges',
     ({ after }) => after !== 'RuntimeDefault',
   ],
-  [/^spec\.runtimeClassName$/, 'leave their container runtime class', wasSet],
+  [/\.runtimeClassName$/, 'leave their container runtime class', wasSet],
 ];
 
 /** Annotations with which ingress controllers and cloud load balancers limit who can connect. */
@@ -162,14 +163,16 @@ function listWidenings(before: KubeObject, after: KubeObject): Widening[] {
         : [];
     }
     default: {
-      const [old, template] = [before, after].map((object) => getField(object, getTemplatePath(object.kind)));
+      // A custom resource can have the fields of a pod at any depth.
+      const root = isOpaqueKind(after.kind) ? [] : getTemplatePath(after.kind);
+      const [old, template] = [before, after].map((object) => getField(object, root));
       return listValueChanges(old, template).flatMap((change) => {
         const path = joinPath(change.path);
         // Another key of a Secret, or another variable for it, is no new access.
         if (secretReference.test(path) && usesSecret(old, change.after)) return [];
         const [, effect, widens] = podFields.find(([field]) => field.test(path)) ?? [];
         // Another ServiceAccount or Secret may give less access than the present one.
-        const isOtherIdentity = path === 'spec.serviceAccountName' || secretReference.test(path);
+        const isOtherIdentity = path.endsWith('.serviceAccountName') || secretReference.test(path);
         return widens?.(change) ? (isOtherIdentity ? possibly : certainly)(`the pods of ${label} ${effect}`) : [];
       });
     }

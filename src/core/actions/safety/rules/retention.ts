@@ -3,7 +3,7 @@
 import parseDuration from 'parse-duration';
 import type { SettingChange } from '../../../evidence/settings/settings.ts';
 import { listChangedSettings } from '../effect.ts';
-import { splitName } from '../effects/tokens.ts';
+import { splitName } from '../effects/assignments.ts';
 import { confirm, confirmDanger, type SafetyRule } from '../rule.ts';
 
 // The words in the name of a setting that show what it does.

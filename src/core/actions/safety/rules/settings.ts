@@ -13,6 +13,7 @@ import { type FieldEdit, isApplicationSetting, listFieldEdits } from '../effects
 import { escapeHidden, revealsSecret } from '../effects/quoting.ts';
 import { isRoutineEdit, isWholeContainer } from '../effects/routine.ts';
 import { type Objection, type SafetyRule, showEffect } from '../rule.ts';
+import { isDerivedForController } from './unknown-effects.ts';
 
 /** The diff has the rest of a longer change. */
 const maxQuoteLength = 600;
@@ -99,7 +100,7 @@ export const setting: SafetyRule = {
     const edits = listEdits(plan);
     const hasSeveral = undoesSeveralSettings(plan, edits);
     const { application = [], platform = [] } = Object.groupBy(
-      edits.filter(({ source }) => isTrusted(source)),
+      edits.filter((edit) => isTrusted(edit.source) && !isDerivedForController(edit)),
       ({ field }) => (isApplicationSetting(field) || isWholeContainer(field) ? 'application' : 'platform'),
     );
     const showSetting = (edit: Edit) => {

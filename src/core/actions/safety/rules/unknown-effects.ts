@@ -1,21 +1,26 @@
 // Shows the operations that are not routine, and has the values confirmed that a model, a submitter or a user chose.
 
 import { formatResource } from '../../../../contracts/common/resource.ts';
-import { createsObject, isUserStep, targetsCluster } from '../../../../contracts/remediation/step.ts';
-import { describeSource, isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { createsObject } from '../../../../contracts/remediation/step.ts';
+import {
+  describeSource,
+  isFromCluster,
+  isRestored,
+  isTrusted,
+} from '../../../../contracts/remediation/value-source.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
-import { isPatchGranted } from '../../changes/revert.ts';
 import { listAllContainers } from '../../workloads/workload.ts';
 import { findWorkloadChange, type PlanEffect } from '../effect.ts';
 import { isIncrease } from '../effects/amounts.ts';
 import { describeEdit, formatPlace, isImplied, isReleaseMetadata } from '../effects/describe-edit.ts';
 import { type Edit, type Effect, isFieldEdit } from '../effects/effects.ts';
-import { type FieldEdit, isApplicationSetting } from '../effects/field-edits.ts';
+import { isApplicationSetting } from '../effects/field-edits.ts';
+import { listMeanings, type Meaning } from '../effects/meaning.ts';
 import { escapeHidden, revealsSecret } from '../effects/quoting.ts';
-import type { ReservedKind, Surroundings } from '../effects/reserved.ts';
-import { describeSurroundings, findReservedKind, writesNoName } from '../effects/reserved.ts';
-import { isBoundedIncrease } from '../effects/routine.ts';
+import { isOpaqueKind } from '../effects/reserved.ts';
+import { isBoundedIncrease, isCustomCapacity } from '../effects/routine.ts';
 import {
   confirm,
   confirmDanger,
@@ -26,55 +31,56 @@ import {
   showEffect,
 } from '../rule.ts';
 
-/** What can follow from a wrong value of each reserved kind. */
-const consequences: Readonly<Record<ReservedKind, string>> = {
+/** What can follow from a wrong value of each kind. */
+const consequences: Readonly<Record<Meaning['kind'], string>> = {
   image: "Other code then runs with this resource's credentials and data",
-  command: "What this runs has the resource's credentials and data",
+  'binary file': 'Mendgate cannot read this file, which can be a program',
+  code: "This can change what runs with the resource's credentials and data",
   address: 'Requests, with their credentials and data, may then go to another receiver',
+  Service: 'Requests, with their credentials and data, may then go to another receiver',
   identity: 'The resource may then act with other permissions or credentials, or on other data',
   'security setting': 'This can open access that is closed now',
 };
 
-function checkEdit(plan: PlanEffect, effect: Edit, surroundings: Surroundings): Objection[] {
+function checkEdit(plan: PlanEffect, effect: Edit): Objection[] {
   const { field, source } = effect;
-  const kind = findReservedKind(field, surroundings);
-  if (kind === undefined && isBoundedIncrease(plan, effect)) return [];
+  const meanings = listMeanings(plan, effect);
+  const [meaning] = meanings;
+  if (meaning === undefined && isBoundedIncrease(plan, effect)) return [];
   const place = formatPlace(effect, field);
-  if (source === 'llm' && kind !== undefined && !writesNoName(field, kind))
+  if (source === 'llm' && meaning?.level === 'reserved')
     return refuse(
-      `the edit of ${place} sets ${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}, which an LLM cannot write. Restore an earlier value with change.revert, or give this edit \`ask: true\` so that the approver chooses the value`,
+      `the edit of ${place} sets ${/^[aeiou]/.test(meaning.kind) ? 'an' : 'a'} ${meaning.kind}, which an LLM cannot write. Restore its earlier value, or give this edit \`ask: true\` so that the approver chooses the value`,
     );
   if (revealsSecret(field))
     return refuse(`the edit of ${place} would show a value that is masked now: only a user can make this change`);
-  if (isCovered(plan, effect, field, kind)) return [];
+  if (isCovered(plan, effect, meaning)) return [];
   const edit = describeEdit(plan, effect, field);
   if (edit.change === undefined)
     return refuse(
       `the new value of ${place} looks like a secret or personal data, so an approver could not read it: only a user can make this change`,
     );
   const change = `in ${edit.place}, ${edit.change} (${describeSource(source)})`;
-  if (isUnchecked(effect))
-    return confirmDanger(
-      `${change}. Mendgate has no check for this kind of object, so the value can lose data or open access`,
-    );
-  return confirm(`${change}. ${describeRelease(plan, effect) ?? describeConsequence(field, kind)}`);
+  const consequence = describeRelease(plan, effect) ?? describeConsequence(effect, meaning);
+  const isDanger = meanings.some(({ level }) => level === 'danger') || isOpaqueValue(effect);
+  return (isDanger && !isRestored(source) ? confirmDanger : confirm)(`${change}. ${consequence}`);
 }
 
-/** Whether an edit writes a new value to a kind whose fields the other rules do not know. */
-const isUnchecked = ({ step, source, resource }: Effect): boolean =>
-  isUserStep(step) && targetsCluster(step) && !isRestored(source) && !isPatchGranted(resource.kind);
+/** Whether an edit gives a controller a value with which it can do anything. */
+const isOpaqueValue = (edit: Edit): boolean => isOpaqueKind(edit.resource.kind) && !isCustomCapacity(edit);
 
 /** Whether an edit adds nothing to what the approver confirms anyway. */
 function isCovered(
   { cluster, effects }: PlanEffect,
-  { step, source, resource }: Effect,
-  field: FieldEdit,
-  kind?: ReservedKind,
+  { step, source, resource, field }: Edit,
+  meaning?: Meaning,
 ): boolean {
   const others = effects.filter((other) => other.step === step);
   if (isImplied(field, others)) return true;
   // A creation is confirmed as a whole, so only the values that decide what the object can do are listed too.
-  const isDetail = createsObject(step) && (kind === undefined || /\.(?:labels|selector)\b/.test(field.schema));
+  const isDetail =
+    createsObject(step) &&
+    (meaning === undefined || meaning.level === 'review' || /\.(?:labels|selector)\b/.test(field.schema));
   return isRestored(source) && (isDetail || isReleaseMetadata(field, cluster, resource));
 }
 
@@ -86,8 +92,11 @@ function describeRelease(plan: PlanEffect, { resource, field }: Effect): string 
   return `This rolls out all pending changes of the pod template, which runs ${images.join(' and ')}`;
 }
 
-function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined): string {
-  if (kind !== undefined && (kind === 'security setting' || !writesNoName(field, kind))) return consequences[kind];
+function describeConsequence(edit: Edit, meaning: Meaning | undefined): string {
+  const { field } = edit;
+  if (isOpaqueValue(edit) && meaning?.level !== 'reserved')
+    return 'Mendgate does not know what a controller does with this value, so it can run code, lose data or open access';
+  if (meaning !== undefined) return consequences[meaning.kind];
   if (isApplicationSetting(field)) return 'Mendgate does not know what this setting does';
   return isIncrease(field)
     ? 'Mendgate does not know this increase to be safe: it can use up shared resources, or loosen a limit that protects something'
@@ -132,21 +141,18 @@ function checkOperation({ plan }: PlanEffect, { type, resource, step, source }: 
 const isOwnOperation = ({ field, step, resource }: Effect): boolean =>
   field === undefined && toTargetKey(resource) === toTargetKey(step.ref);
 
+/** A rule that derives a value for a custom resource does not know its controller either. */
+export const isDerivedForController = ({ resource: { kind }, source }: Effect): boolean =>
+  isOpaqueKind(kind) && !isKnownKind(kind) && isFromCluster(source) && !isRestored(source);
+
 /**
  * Has every value confirmed that is neither trusted nor a bounded increase of a capacity. It refuses a reserved value that
  * a model wrote, and text that cannot be shown.
  */
 export const unknownEffect: SafetyRule = {
   id: 'unknown-effect',
-  check(plan) {
-    const unknown = plan.effects.filter((effect) => !isTrusted(effect.source) || isOwnOperation(effect));
-    return [...Map.groupBy(unknown, ({ resource }) => toTargetKey(resource)).values()].flatMap((effects) => {
-      let surroundings: Surroundings | undefined;
-      return effects.flatMap((effect) => {
-        if (!isFieldEdit(effect)) return checkOperation(plan, effect);
-        surroundings ??= describeSurroundings(plan, effect.resource);
-        return checkEdit(plan, effect, surroundings);
-      });
-    });
-  },
+  check: (plan) =>
+    plan.effects
+      .filter((effect) => !isTrusted(effect.source) || isOwnOperation(effect) || isDerivedForController(effect))
+      .flatMap((effect) => (isFieldEdit(effect) ? checkEdit(plan, effect) : checkOperation(plan, effect))),
 };

@@ -3,10 +3,11 @@
 
 import { formatWords } from '../../../../contracts/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
+import type { Name } from '../../../actions/safety/effects/names.ts';
 import { splitWords } from '../../../policy/command-guard/patterns.ts';
 import { formatWord } from './grammar.ts';
 import { accessCaution, type CommandContext, harms, type Judgment, removalCaution } from './judgment.ts';
-import { checkKnown, checkText, withholdName } from './names.ts';
+import { checkNames, listEvidentNames, readAlertingNames, toNames, withholdName } from './names.ts';
 
 const services = splitWords(`
   acm apigateway apigatewayv2 application-autoscaling autoscaling cloudformation cloudfront cloudwatch dynamodb ec2 ecr ecs
@@ -138,7 +139,9 @@ function checkValues(parameters: readonly Parameter[], { subject, ref }: Command
   );
   const images = [...text.matchAll(/\bimage(?:Id|Uri)?(?:"\s*:\s*"|=)([^",}\s]+)/gi)].map(([, image = '']) => image);
   // A resource of the same account belongs to the same owner, but an identity decides what may be done with it.
-  const isOwn = (name: string) =>
-    /^arn:[\w-]+:(?!iam:)/.test(name) || /^(?:https:\/\/sqs\.[\w-]+|[a-z\d-]+)\.amazonaws\.com(?:\/|$)/.test(name);
-  return checkKnown([...identities, ...images], subject) ?? checkText(values, subject, isOwn);
+  const isOwn = ({ text: name }: Name) =>
+    /^arn:[\w-]+:(?!iam:)/.test(name) || /^(?:sqs\.[\w-]+|[a-z\d-]+)\.amazonaws\.com$/.test(name);
+  const named = listEvidentNames(values).filter((name) => !isOwn(name));
+  // The target is one that the rules reached from the alert, and the command does not say which resource it acts on.
+  return checkNames([...toNames('global', [...identities, ...images]), ...named], readAlertingNames(subject, [ref]));
 }

@@ -1,10 +1,13 @@
 import { isRecord, type Json, parseJson } from '../../../../contracts/common/json.ts';
 import { patchActionId } from '../../../../contracts/remediation/sequence.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
+import { listNames } from '../../../actions/safety/effects/names.ts';
+import { isBinding, type KnownNames, readKnownNames } from '../known-names.ts';
+import { getSurroundings } from '../targets.ts';
 import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
 import { accessCaution, type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
 import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts';
-import { checkKnown, checkText, withholdName } from './names.ts';
+import { checkNames, groupField, readAlertingNames, toNames, withholdName } from './names.ts';
 import { judgePodCommand } from './pod.ts';
 
 const reads: Grammar = {
@@ -71,9 +74,10 @@ export function judgeKubectl(args: readonly string[], context: CommandContext): 
     return { refused: 'kubectl exec and kubectl run need a command after --, and no other subcommand takes one' };
   const objects = readObjects(parsed, context);
   if ('refused' in objects) return objects;
-  const refusal = checkWalls(objects, context) ?? checkValues(parsed, context);
+  const known = readNames(parsed, objects, context);
+  const refusal = checkWalls(objects, context) ?? checkValues(parsed, context, known);
   if (refusal !== undefined) return refusal;
-  const judged = runsCommand ? judgeRun(parsed, context) : judgeRequest(parsed, objects, context);
+  const judged = runsCommand ? judgeRun(parsed, context, known) : judgeRequest(parsed, objects, context);
   if ('refused' in judged) return judged;
   const userReason = `only a user runs ${runsCommand ? 'a command in a pod' : 'a command of the LLM'}`;
   return { command: { program: 'kubectl', args: formatArguments(parsed) }, userReason, ...judged };
@@ -81,8 +85,24 @@ export function judgeKubectl(args: readonly string[], context: CommandContext): 
 
 type Effect = Omit<Judgment, 'command' | 'userReason'>;
 
-function judgeRun(parsed: ParsedArguments, { subject }: CommandContext): Effect | ActionRefusal {
-  const judged = judgePodCommand(parsed.trailing, subject);
+/** Returns the names of the object that a command acts on, whichever target the model has given to its step. */
+function readNames(
+  { subcommand }: ParsedArguments,
+  [object]: readonly NamedObject[],
+  { subject, ref: { namespace } }: CommandContext,
+): KnownNames {
+  // A new object has no configuration, whichever object has or had its name.
+  const exists = object !== undefined && !/^(?:run|create)\b/.test(subcommand);
+  const name = (exists && object.name) || '';
+  const target = { kind: object?.kind ?? '', name, ...(object?.isNamespaced !== false && { namespace }) };
+  if (isBinding(target.kind)) return readAlertingNames(subject, [target]);
+  const { alerting } = getSurroundings(subject);
+  const standIns = exists && object.isInEvidence ? [] : alerting.filter((item) => item.namespace === namespace);
+  return readKnownNames(subject, [target, ...standIns]);
+}
+
+function judgeRun(parsed: ParsedArguments, { subject }: CommandContext, known: KnownNames): Effect | ActionRefusal {
+  const judged = judgePodCommand(parsed.trailing, subject, known);
   if ('refused' in judged || parsed.subcommand === 'exec') return judged;
   // Otherwise, the words would be arguments of the image's entrypoint, which the guard does not know.
   if (listValues(parsed, 'command').join() !== 'true') return { refused: 'kubectl run needs --command' };
@@ -185,11 +205,9 @@ function listPatchedFields(parsed: ParsedArguments): Field[] | undefined {
 /** The fields that select the code of a pod, or what it may access. */
 const identityField =
   /(?:\b(?:image|imageName|repository|serviceAccount(?:Name)?|secretName)|(?:[sS]ecret(?:Key)?Ref|subjects\.[^.]+|roleRef)\.name)$/;
-/** These have the names of API groups, which look like hosts. */
-const groupField = /\b(?:finalizers|apiVersion|apiGroups?|group|key)(?:\.[^.]+)?$/;
 
 /** Checks the hosts, images and identities that a command writes. */
-function checkValues(parsed: ParsedArguments, { subject, ref }: CommandContext): ActionRefusal | undefined {
+function checkValues(parsed: ParsedArguments, { ref }: CommandContext, known: KnownNames): ActionRefusal | undefined {
   if (Object.hasOwn(reads, parsed.subcommand)) return undefined;
   const fields = listPatchedFields(parsed);
   if (fields === undefined) return { refused: 'a patch must be JSON' };
@@ -209,7 +227,9 @@ function checkValues(parsed: ParsedArguments, { subject, ref }: CommandContext):
   const values = [
     ...parsed.operands.filter((word) => word.includes('=')),
     ...['from-literal', 'env', 'annotation'].flatMap((name) => listValues(parsed, name)),
-  ].map((pair) => pair.slice(pair.indexOf('=') + 1));
-  const texts = written.filter(({ path }) => !groupField.test(path)).map(({ value }) => value);
-  return checkKnown(identities, subject) ?? checkText([...values, ...texts, ...listValues(parsed, 'rule')], subject);
+  ].map((pair) => ({ path: pair.split('=', 1).join(), value: pair.slice(pair.indexOf('=') + 1) }));
+  const rules = listValues(parsed, 'rule').map((rule) => ({ path: '', value: rule.replace('=', ' ') }));
+  const texts = [...values, ...rules, ...written.filter(({ path }) => !groupField.test(path))];
+  const names = texts.flatMap(({ path, value }) => listNames(value, path));
+  return checkNames([...toNames('global', identities), ...names], known);
 }

@@ -7,7 +7,7 @@ import { type ProgramCall, splitWords } from '../../../policy/command-guard/patt
 import { passwordVariable } from '../../../policy/command-guard/rules/environment.ts';
 import { networkRules } from '../../../policy/command-guard/rules/network.ts';
 import type { InvestigationSubject } from '../../investigation/subject.ts';
-import { isKnownHost } from './names.ts';
+import type { KnownNames } from '../known-names.ts';
 
 /** Only the server knows what a request does, and the guard does not parse the scripts of MongoDB in full. */
 const opaquePrograms = splitWords('curl wget nc ncat netcat ssh openssl mongo mongosh');
@@ -37,16 +37,19 @@ export function isPodRead(
   words: readonly string[],
   { verdict, calls }: ScriptFacts,
   subject: InvestigationSubject,
+  known: KnownNames,
 ): boolean {
   if (verdict.verdict !== 'allow') return false;
-  if (calls.some((call) => opaquePrograms.includes(call.name) || hasUnknownAddress(call, subject))) return false;
+  if (calls.some((call) => opaquePrograms.includes(call.name) || hasUnknownAddress(call, known))) return false;
   return subject.inspector.isPlainRead(formatWords(...removeSignIn(words, calls)));
 }
 
 /** An address can also be one number, or an IPv6 address. */
-const hasUnknownAddress = ({ name, args }: ProgramCall, subject: InvestigationSubject): boolean =>
+const hasUnknownAddress = ({ name, args }: ProgramCall, known: KnownNames): boolean =>
   networkPrograms.includes(name) &&
-  args.some((word) => /[.:]|\d{6}|0x/i.test(word) && !isKnownHost(word.replace(/^@/, ''), subject));
+  args.some(
+    (word) => /[.:]|\d{6}|0x/i.test(word) && !known.has({ type: 'host', text: word.replace(/^@/, '').toLowerCase() }),
+  );
 
 /** Returns a command without the credential that its client signs in with. */
 function removeSignIn(words: readonly string[], calls: readonly ProgramCall[]): readonly string[] {

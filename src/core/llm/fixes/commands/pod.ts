@@ -2,13 +2,15 @@
 
 import { formatWords } from '../../../../contracts/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
+import type { Name } from '../../../actions/safety/effects/names.ts';
 import { type ScriptFacts, secretText } from '../../../policy/command-guard/inspector.ts';
 import { compileGlobs, compilePattern, type ProgramCall, splitWords } from '../../../policy/command-guard/patterns.ts';
 import { secretName } from '../../../policy/command-guard/rules/credentials.ts';
 import { identifier, unknownText } from '../../../policy/command-guard/words.ts';
 import type { InvestigationSubject } from '../../investigation/subject.ts';
+import type { KnownNames } from '../known-names.ts';
 import { harms, type Judgment, withhold } from './judgment.ts';
-import { checkKnown, checkText, isKnownHost, withholdName } from './names.ts';
+import { checkNames, listEvidentNames, toNames } from './names.ts';
 import { isPodRead } from './pod-reads.ts';
 import { checkStatement, listSqlCautions } from './sql.ts';
 
@@ -56,6 +58,7 @@ const isOwnProgram = compileForms({ 'kubectl k oc helm aws': ['...'] });
 export function judgePodCommand(
   words: readonly string[],
   subject: InvestigationSubject,
+  known: KnownNames,
 ): Pick<Judgment, 'isRead' | 'cautions'> | ActionRefusal {
   const facts = subject.inspector.inspectScript(formatWords(...words));
   const { calls, statements } = facts;
@@ -63,16 +66,15 @@ export function judgePodCommand(
     return { refused: 'kubectl, helm and aws cannot run in a pod: make that program the command of the step' };
   const refusal =
     findHarm(facts, subject) ??
-    statements.map((statement) => checkStatement(statement, subject)).find(Boolean) ??
-    checkAddresses(words, calls, subject) ??
-    checkKnown(calls.flatMap(listCreatedUsers), subject);
+    statements.map((statement) => checkStatement(statement, known)).find(Boolean) ??
+    checkNames([...listUsedNames(words, calls), ...toNames('user', calls.flatMap(listCreatedUsers))], known);
   if (refusal !== undefined) return refusal;
   const isDestructive = facts.results.some((result) => result.verdict === 'refuse');
   const cautions = [
     ...statements.flatMap(listSqlCautions),
     ...(isDestructive ? ['It deletes, overwrites or stops something in the container.'] : []),
   ];
-  return { isRead: isPodRead(words, facts, subject), cautions };
+  return { isRead: isPodRead(words, facts, subject, known), cautions };
 }
 
 function findHarm(facts: ScriptFacts, { inspector }: InvestigationSubject): ActionRefusal | undefined {
@@ -146,22 +148,32 @@ const listCreatedUsers = ({ name, operands: [first, second, third] }: ProgramCal
   return first?.text === 'acl' && second?.text === 'setuser' && third?.text !== 'default' ? [third?.text ?? ''] : [];
 };
 
-function checkAddresses(
-  words: readonly string[],
-  calls: readonly ProgramCall[],
-  subject: InvestigationSubject,
-): ActionRefusal | undefined {
+function listUsedNames(words: readonly string[], calls: readonly ProgramCall[]): Name[] {
   const sockets = [...words.join(' ').matchAll(/\/dev\/(?:tcp|udp)\/([^/\s]+)/g)].map(([, host = '']) => host);
-  const unknown = [...sockets, ...calls.flatMap(listAddresses)]
-    .map((address) => /^(?:\w+:\/\/)?(?:[^/?#\\]*@)?([^/:?#]*)/.exec(address)?.[1] ?? '')
-    // The container's own variables are part of its configuration.
-    .find((host) => ![identifier, secretText, ''].includes(host) && !isKnownHost(host, subject));
-  if (unknown !== undefined) return withholdName(unknown.includes(unknownText) ? 'a computed address' : unknown);
   // The expanded arguments show a name that quotes have split.
   const texts = calls.filter(({ runsCode, isClient }) => isClient || !runsCode).flatMap(({ args }) => args);
   const assignments = words.join(' ').match(/\b[A-Z_]*(?:HOST|ADDR|URL|PROXY)\w*=[^\s$]+/gi) ?? [];
-  return checkText([...texts, ...assignments], subject, (name) => name.includes(`//${identifier}`));
+  return [
+    ...toHosts([...sockets, ...calls.flatMap(listAddresses)]),
+    ...listEvidentNames([...texts, ...assignments]),
+  ].filter(isNoVariable);
 }
+
+/** Lists the hosts that a shell script or a command line certainly connects to, in whatever form it has them. */
+export const listScriptHosts = (script: string, { inspector }: InvestigationSubject): Name[] =>
+  toHosts(inspector.inspectScript(script).calls.flatMap(listAddresses)).filter(isNoVariable);
+
+const toHosts = (addresses: readonly string[]): Name[] =>
+  toNames(
+    'host',
+    addresses
+      .map((address) => /^(?:\w+:\/\/)?(?:[^/?#\\]*@)?([^/:?#]*)/.exec(address)?.[1] ?? '')
+      .map((host) => (host.includes(unknownText) ? 'a-computed-address' : host)),
+  );
+
+/** The container's own variables are part of its configuration. */
+const isNoVariable = ({ text }: Name): boolean =>
+  ![identifier, secretText, ''].some((item) => item.toLowerCase() === text);
 
 /** Lists the arguments that are certainly addresses. */
 function listAddresses(call: ProgramCall): string[] {

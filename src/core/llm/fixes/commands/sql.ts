@@ -2,10 +2,10 @@ import type { ConnectionInfo } from '../../../../contracts/connectors/request.ts
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { type CommandInspector, secretText } from '../../../policy/command-guard/inspector.ts';
 import type { StatementFacts } from '../../../policy/command-guard/statements.ts';
-import type { InvestigationSubject } from '../../investigation/subject.ts';
+import type { KnownNames } from '../known-names.ts';
 import { formatWord } from './grammar.ts';
 import { type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
-import { checkKnown, checkText, isKnownHost, withholdName } from './names.ts';
+import { checkNames, listEvidentNames, readAlertingNames, toNames } from './names.ts';
 
 /** Judges one statement for the database of a connection. */
 export function judgeSql(
@@ -19,7 +19,8 @@ export function judgeSql(
     };
   const text = statement.trim().replace(/\s*;$/, '');
   const facts = inspectStatement(connection, text, subject.inspector);
-  const refusal = checkStatement(facts, subject) ?? checkForm(connection, facts);
+  const refusal =
+    checkStatement(facts, readAlertingNames(subject, [], [connection.address])) ?? checkForm(connection, facts);
   if (refusal !== undefined) return refusal;
   const isRead = facts.verdict.verdict === 'allow';
   return {
@@ -69,7 +70,7 @@ function checkForm({ type }: ConnectionInfo, { source, types }: StatementFacts):
 }
 
 /** Withholds SQL for the harm that it can do, wherever it runs. */
-export function checkStatement(facts: StatementFacts, subject: InvestigationSubject): ActionRefusal | undefined {
+export function checkStatement(facts: StatementFacts, known: KnownNames): ActionRefusal | undefined {
   const { source, verdict } = facts;
   if (verdict.rule.startsWith('denylist')) return harms.denylist;
   if (verdict.rule === 'hidden-code' || verdict.rule === 'dynamic') return harms.code;
@@ -77,13 +78,15 @@ export function checkStatement(facts: StatementFacts, subject: InvestigationSubj
   if (facts.isWholesale) return harms.data;
   const setsPassword = /^\s*(?:alter|create|set)\b/i.test(source);
   if (facts.printsCredential || (source.includes(secretText) && !setsPassword)) return harms.credential;
-  const [host] = [...source.matchAll(/(?:\b(?:master|source)_host\s*=\s*'|\bhost(?:addr)?=|\bhost\s+')([\w.-]+)/gi)]
-    .map(([, name = '']) => name)
-    .filter((name) => !isKnownHost(name, subject));
-  if (host !== undefined) return withholdName(host);
+  const hosts = [...source.matchAll(/(?:\b(?:master|source)_host\s*=\s*'|\bhost(?:addr)?=|\bhost\s+')([\w.-]+)/gi)].map(
+    ([, name = '']) => name,
+  );
   // A value that a statement only compares is not a destination, and neither is the host of a MySQL account.
   const values = source.replace(/\bwhere\b[^;]*|@'[^']*'/gi, '').match(/'[^']*'/g) ?? [];
-  return checkKnown(facts.createdUsers, subject) ?? checkText(values, subject);
+  return checkNames(
+    [...toNames('host', hosts), ...toNames('user', facts.createdUsers), ...listEvidentNames(values)],
+    known,
+  );
 }
 
 /** Says what a user should look for in SQL. */

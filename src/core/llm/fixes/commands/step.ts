@@ -49,7 +49,7 @@ const signature = `${commandActionId} {title,command:COMMAND,undo:COMMAND|null,l
 const notes = `COMMAND is {program:kubectl|helm|aws,args:[string]}: the arguments, never a shell line. A user runs it, and Mendgate adds the context and the namespace or Region of the step's target, which is the workload or resource that the command repairs. It cannot use local files or input, so give data inline: a patch as JSON, and a list for aws as JSON. helm can roll back a release.
 In a container: ["exec","POD","-c","CONTAINER","--","psql","-U","app","-c","ALTER …"]. To use the container's own variables, such as a password, end with "sh","-c","PGPASSWORD=\\"$DB_PASSWORD\\" psql …". Never write a credential.
 \`title\` says in words what the step does, \`loss\` says in one sentence what can be lost, and neither quotes the command. \`undo\` is null if there is none. Each command is one step, so give every step of the remedy, with exact names and no placeholders. A command that only reads needs neither \`undo\` nor \`loss\`.
-A command is withheld if it has a host, image or identity that is not in the configuration, runs downloaded code, prints a credential, or destroys data wholesale.`;
+A command is withheld if it has a host, image or identity that is not in the configuration of what it acts on, runs downloaded code, prints a credential, or destroys data wholesale.`;
 
 /** Tells a model how to propose a command. It is empty if an owner has disabled commands. */
 export function describeCommands({ guardrails, databases = [] }: InvestigationSubject): string[] {

@@ -1,0 +1,129 @@
+// Says what a new value can do, from its place and its form. Who chose it plays no part.
+
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
+import { type Field, listFields, listKeys } from '../../../evidence/changes/fields.ts';
+import type { PlanEffect } from '../effect.ts';
+import { hideNumbers, listResizes } from './amounts.ts';
+import { isSwitch, listExpanded } from './assignments.ts';
+import { isImplied } from './describe-edit.ts';
+import type { Edit } from './effects.ts';
+import { compareLines } from './field-edits.ts';
+import { listNames } from './names.ts';
+import { listRelatives } from './relatives.ts';
+import { findReservedField, findReservedSetting, isOpaqueKind, type ReservedKind } from './reserved.ts';
+import { classifyEdit, isCode, listSettingEdits, readTextEdit, type SettingEdit, type TextEdit } from './text-edits.ts';
+
+/** What an edit is about, and how far it goes. */
+export interface Meaning {
+  /** `code` is anything that a program can run. */
+  kind: ReservedKind | 'code' | 'Service';
+  /** A model cannot write a `reserved` value. Whoever else does, or writes one of the others, has it confirmed. */
+  level: 'reserved' | 'danger' | 'review';
+}
+
+/** Matches the fields with which a route, a webhook or an APIService names a Service. */
+export const serviceReference = /\.(?:service|backendRefs\.\*)\.(?:name|namespace)$/;
+
+/** Lists what an edit means, gravest first. It is empty for a value of which nothing is known. */
+export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
+  const { field, resource } = edit;
+  const kind = findReservedField(resource.kind, field.schema);
+  if (kind !== undefined) {
+    // Without a name, nothing new can be reached.
+    const isDropped = field.after === undefined && (kind === 'identity' || kind === 'address');
+    return isDropped ? [] : [{ kind, level: 'reserved' }];
+  }
+  if (serviceReference.test(field.schema)) return [{ kind: 'Service', level: 'review' }];
+  const text = readTextEdit(plan, edit);
+  // Only a user changes permissions and admission, and the rule `access` rates that.
+  if (text === undefined || (isOpaqueKind(resource.kind) && findAccessProtection(resource))) return [];
+  if (field.schema.endsWith('.env.*.name') && isImplied(field, plan.effects)) return [];
+  const fields = listRelatives(plan.cluster, resource).flatMap((object) => listOwnFields(object));
+  const isVariable = text.form === 'value' && !isOpaqueKind(resource.kind);
+  const meanings: Meaning[] = [
+    ...listSettingEdits(text).flatMap((setting) => judgeSetting(setting, isVariable)),
+    ...(usesNewSecret(text, fields) ? [{ kind: 'identity', level: 'reserved' } as const] : []),
+    ...judgeText(text, isCode(field) || isUsedByCode(text, fields)),
+  ];
+  const levels = ['reserved', 'danger', 'review'];
+  return meanings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+}
+
+const listOwnFields = (object: KubeObject): Field[] => [...listFields(object).values()];
+
+/** One word, number or address. An option, a path and anything with a space or an operator of a shell are not plain. */
+const plainValue = /^(?:\w[\w.,:+%-]*|\w[\w+:]*:\/\/[^\s$;|`]*|)$/;
+
+function judgeText(text: TextEdit, isRun: boolean): Meaning[] {
+  const { form, before = '', after = '' } = text;
+  const isPlain = form === 'value' && !isRun && plainValue.test(before) && plainValue.test(after);
+  const change = classifyEdit(text);
+  if (change === 'new text' && !isPlain) return [{ kind: 'code', level: 'danger' }];
+  // A line can protect something with any of its words, as `http-request deny` does.
+  const removed = change === 'removal' && form !== 'value' ? compareLines(text).flatMap((item) => item.removed) : [];
+  if (removed.some((line) => findReservedSetting(line) === 'security setting'))
+    return [{ kind: 'security setting', level: 'danger' }];
+  if (isRun) return [{ kind: 'code', level: 'review' }];
+  return form === 'value' && hideHosts(text.name, after) !== after.toLowerCase()
+    ? [{ kind: 'Service', level: 'review' }]
+    : [];
+}
+
+/** Judges a setting whose name makes it an image, an identity or a security setting. */
+function judgeSetting({ name, before, after }: SettingEdit, isVariable: boolean): Meaning[] {
+  const kind = findReservedSetting(name);
+  if (kind === undefined || (kind !== 'security setting' && isSwitch(after ?? ''))) return [];
+  if (kind === 'image') return [{ kind, level: 'reserved' }];
+  // A variable is a setting of its own, which can be restored alone. A line is one of many, and may be the only wrong one.
+  const smallEdit = { kind, level: isVariable ? 'reserved' : 'danger' } as const;
+  if (after === undefined) return kind === 'identity' ? [] : [smallEdit];
+  if (before === undefined) return [{ kind, level: 'reserved' }];
+  // Services are often named after users or authentication.
+  const isAddressChange = /port$/i.test(name)
+    ? hideNumbers(before) === hideNumbers(after)
+    : hideHosts(name, before) === hideHosts(name, after);
+  if (isAddressChange) return kind === 'identity' ? [] : [{ kind, level: 'danger' }];
+  const resizes = listResizes({ before, after });
+  if (resizes.length === 0 || resizes.some(({ factor }) => factor === undefined)) return [{ kind, level: 'reserved' }];
+  // A number without a unit can be a user, a level or a version.
+  return [resizes.every(({ hasUnit }) => hasUnit) ? { kind, level: 'review' } : smallEdit];
+}
+
+/** Replaces the names of hosts, and their ports, with a mark. */
+const hideHosts = (setting: string, value: string): string =>
+  listNames(value, setting)
+    .filter(({ type, text }) => type === 'host' && /^[a-z]/.test(text))
+    .reduce((hidden, { text }) => hidden.replace(text, '\0').replace(/\0:\d+/, '\0'), value.toLowerCase());
+
+/** Whether a command or a script expands a variable, or names a file, also through other variables. */
+function isUsedByCode({ form, name }: TextEdit, fields: readonly Field[]): boolean {
+  if (form !== 'value') return false;
+  const code = fields.filter((field) => isCode({ ...field, before: field.text, after: undefined }));
+  const names = new Set(
+    code.flatMap(({ text }) => [...listExpanded(text), ...(text.match(/(?<=\/)[\w.-]+(?!\S)/g) ?? [])]),
+  );
+  for (const used of names)
+    for (const { schema, path, text, name: own } of fields) {
+      if (schema.endsWith('.env.*.value') && own === used) for (const inner of listExpanded(text)) names.add(inner);
+      if (schema.endsWith('.configMapKeyRef.key') && listKeys(path).at(-4) === used) names.add(text);
+    }
+  return names.has(name);
+}
+
+/** Whether an edit expands a variable in one more place, and a Secret can be the source of that variable. */
+function usesNewSecret(text: TextEdit, fields: readonly Field[]): boolean {
+  const replacements = compareLines(text);
+  const [old, used] = (['removed', 'added'] as const).map((side) =>
+    listExpanded(replacements.flatMap((item) => item[side]).join('\n')),
+  );
+  const count = (names: string[] = [], name: string) => names.filter((item) => item === name).length;
+  const hasWholeSecret = fields.some(({ schema }) => schema.endsWith('.envFrom.*.secretRef.name'));
+  const isFromSecret = (name: string) => {
+    const own = fields.filter(({ path, schema }) => /\.env\.|^data\./.test(schema) && listKeys(path).includes(name));
+    // The variables of nginx and of scripts are usually in lowercase.
+    if (own.length === 0) return hasWholeSecret && /^[A-Z][A-Z\d_]+$/.test(name);
+    return own.some(({ schema }) => schema.includes('.secretKeyRef.'));
+  };
+  return (used ?? []).some((name) => count(used, name) > count(old, name) && isFromSecret(name));
+}

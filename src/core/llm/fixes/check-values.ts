@@ -1,0 +1,138 @@
+// Refuses a typed step whose new text has a name that a command could not have either.
+
+import { formatWords } from '../../../contracts/commands/shell.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { ActionRefusal } from '../../actions/action.ts';
+import type { PlanEffect } from '../../actions/safety/effect.ts';
+import { expansion, isComment } from '../../actions/safety/effects/assignments.ts';
+import { formatPlace } from '../../actions/safety/effects/describe-edit.ts';
+import { type Edit, isFieldEdit } from '../../actions/safety/effects/effects.ts';
+import { serviceReference } from '../../actions/safety/effects/meaning.ts';
+import { listNames, type Name } from '../../actions/safety/effects/names.ts';
+import { isCommandWord, listCommandWords } from '../../actions/safety/effects/quoting.ts';
+import { listRelatives } from '../../actions/safety/effects/relatives.ts';
+import { isCode, readTextEdit } from '../../actions/safety/effects/text-edits.ts';
+import { listFields, listKeys, toFieldId } from '../../evidence/changes/fields.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import type { InvestigationSubject } from '../investigation/subject.ts';
+import { groupField } from './commands/names.ts';
+import { listScriptHosts } from './commands/pod.ts';
+import { formatName, isBinding, readKnownNames } from './known-names.ts';
+import { getSurroundings } from './targets.ts';
+
+type Side = 'before' | 'after';
+
+/** Refuses a plan if a value that the model chose has a host, an image or an identity that its target does not know. */
+export function checkValues(plan: PlanEffect, subject: InvestigationSubject): ActionRefusal | undefined {
+  const edits = plan.effects.filter(isFieldEdit).filter(({ source }) => source === 'llm');
+  for (const group of Map.groupBy(edits, ({ resource }) => toTargetKey(resource)).values()) {
+    const [{ resource }] = group as [Edit];
+    const beneficiaries = isBinding(resource.kind) ? getSurroundings(subject).alerting : [];
+    const known = readKnownNames(subject, [resource, ...beneficiaries]);
+    for (const edit of group) {
+      const unknown = listNewNames(plan, edit, subject).find((name) => !known.has(name));
+      if (unknown !== undefined) return { refused: explain(edit, unknown) };
+    }
+  }
+  return undefined;
+}
+
+function explain(edit: Edit, { type, text, path = '' }: Name): string {
+  const subject = `the edit of ${formatPlace(edit, edit.field)} has ${formatName(text + path)}, which the target's own configuration and history do not have`;
+  const address =
+    ". An address must be a Service with a selector, in the target's namespace or in one that it already calls";
+  const file = type === 'domain' ? '. If this is a file, write it as a path' : '';
+  return `${subject}${type === 'global' || type === 'user' ? '' : address}${file}. To have the approver choose the value, give this edit \`ask: true\``;
+}
+
+/** Lists the names that a text has only after an edit, and those that the edit brings into the texts that expand it. */
+function listNewNames(plan: PlanEffect, edit: Edit, subject: InvestigationSubject): Name[] {
+  const [before = [], after = []] = (['before', 'after'] as const).map((side) =>
+    listSideNames(plan, edit, side, subject),
+  );
+  const old = new Set(before.map((name) => JSON.stringify(name)));
+  return after.filter((name) => !old.has(JSON.stringify(name)));
+}
+
+function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: InvestigationSubject): Name[] {
+  const { field, resource } = edit;
+  const object = (plan.objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions)?.[
+    side
+  ];
+  if (serviceReference.test(field.schema)) return listReferencedService(edit, object);
+  if (isBinding(resource.kind) && field.schema.startsWith('subjects.'))
+    return /\.name(?:space)?$/.test(field.schema) ? listIdentity(field[side], resource, subject) : [];
+  const text = readTextEdit(plan, edit);
+  if (text === undefined || (text.form === 'value' && isGroupName(edit, side))) return [];
+
+  const relatives = listRelatives(plan.cluster, resource).map((item) =>
+    side === 'after' ? getAfter(plan, item) : item,
+  );
+  const expand = createExpander(relatives);
+  const own = expand(text.form === 'file' ? dropOldComments(text[side], text.before) : (text[side] ?? ''));
+  const words = isCommandWord(field) ? listCommandWords(listFields(object), field.path.slice(0, -2)).words : undefined;
+  const script = words ? formatWords(...words.map(expand)) : isCode(field) ? own : undefined;
+  const users = relatives
+    .flatMap((item) => [...listFields(item).values()])
+    .filter((other) => text.form === 'value' && other.text.includes('$') && !other.schema.includes('annotations'));
+  // A value that takes the place of a host is one too, whatever its setting is called.
+  const replacesHost =
+    text.form === 'value' &&
+    plan.cluster.get({ kind: 'Service', namespace: resource.namespace, name: text.before ?? '' }).is === 'found';
+  return [
+    ...listNames(own, replacesHost ? 'host' : text.name),
+    ...(script === undefined ? [] : listScriptHosts(script, subject)),
+    ...users.flatMap((other) => listNames(expand(other.text), other.name)),
+  ];
+}
+
+const getAfter = ({ objects }: PlanEffect, object: KubeObject): KubeObject =>
+  objects.find(({ before }) => toObjectKey(before) === toObjectKey(object))?.after ?? object;
+
+/** The name of an API group, and the key of a label, look like a host. */
+const isGroupName = ({ field }: Edit, side: Side): boolean =>
+  field.settings.length === 0 &&
+  groupField.test(field.schema.replace(/\.\*$/, '')) &&
+  /^[\w./-]*$/.test(field[side] ?? '');
+
+/** A comment counts once it is edited, because the format of its file may have no such comments. */
+function dropOldComments(text = '', before = ''): string {
+  const comments = new Set(before.split('\n').filter(isComment));
+  return text
+    .split('\n')
+    .filter((line) => !comments.has(line))
+    .join('\n');
+}
+
+function listReferencedService({ field, resource }: Edit, object: KubeObject | undefined): Name[] {
+  const read = (key: string) => listFields(object).get(toFieldId([...field.path.slice(0, -1), key]))?.text;
+  const [name, namespace = resource.namespace] = [read('name'), read('namespace')];
+  return name === undefined ? [] : [{ type: 'host', text: `${name}.${namespace}.svc` }];
+}
+
+/** The namespaces of a binding and of the incident need not be configured anywhere. */
+const listIdentity = (name: string | undefined, { namespace }: Resource, { scope }: InvestigationSubject): Name[] =>
+  name === undefined || [namespace, scope.namespace].includes(name)
+    ? []
+    : [{ type: 'global', text: name.toLowerCase() }];
+
+/** Variables can use each other, and each level can multiply the length of a text. */
+const expansionLimits = { depth: 3, length: 500 };
+
+/** Returns a function that replaces the variables of these objects with their values, and leaves the others as they are. */
+function createExpander(objects: readonly KubeObject[]): (text: string) => string {
+  const values = new Map<string, string>();
+  for (const { schema, path, name, text } of objects.flatMap((object) => [...listFields(object).values()])) {
+    if (/\.env\.\*\.value$|^data\.\*$/.test(schema) && text.length <= expansionLimits.length) values.set(name, text);
+    // This is an address of the pod itself, or of its node.
+    if (schema.endsWith('.env.*.valueFrom.fieldRef.fieldPath') && text.startsWith('status.'))
+      values.set(listKeys(path).at(-4) ?? '', 'localhost');
+  }
+  const expand = (text: string, depth: number): string =>
+    text.replace(expansion, (match, ...groups: string[]) => {
+      const value = values.get(groups.find(Boolean) ?? '');
+      return value === undefined || depth === 0 ? match : expand(value, depth - 1).slice(0, expansionLimits.length);
+    });
+  return (text) => expand(text, expansionLimits.depth);
+}
