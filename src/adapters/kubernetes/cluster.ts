@@ -6,6 +6,7 @@ import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { getKindGroup, isKnownKind, nameKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import { formatObjectRef, KubeObject, type ObjectRef, rbacGroup } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
+import { listReadableResources } from './access-review.ts';
 import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
 import { createTypeFinder, findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
@@ -85,14 +86,8 @@ export function createKubernetesCluster(
       return listCollection(transport, caller, limits, { apiVersion, kind, namespace, path, ...query }, options);
     },
     listResourceTypes: () => listResourceTypes(transport, caller),
-    async findResourceTypes(names) {
-      const groups = Object.groupBy(names, (name) => name.slice(name.indexOf('.') + 1));
-      const plurals = Object.entries(groups).map(([group, items = []]) => [
-        group,
-        items.map((name) => name.split('.')[0]),
-      ]);
-      return names.length === 0 ? [] : findResourceTypes(transport, caller, Object.fromEntries(plurals));
-    },
+    listReadableResources: (namespace) => listReadableResources(transport, caller, namespace),
+    findResourceTypes: (names) => findResourceTypes(transport, caller, names),
     get,
     logs: (request) => readLogs(transport, caller, request),
 

@@ -1,6 +1,7 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatGrantName, matchesGrantName } from '../../contracts/deployment/clusters.ts';
 import { getKindGroup, getShortKind, isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { type AnyKind, kinds, type OtherKind } from '../../contracts/kubernetes/core.ts';
@@ -16,10 +17,13 @@ const maxDiscoveryBytes = 4 * 1024 * 1024;
 const concurrency = 4;
 /** Each group costs one request. */
 const maxGroups = 300;
+const Version = z.object({ version: z.string() });
 const GroupList = z.object({
-  groups: z.array(z.object({ name: z.string(), preferredVersion: z.object({ version: z.string() }) })).default([]),
+  groups: z
+    .array(z.object({ name: z.string(), preferredVersion: Version, versions: z.array(Version).default([]) }))
+    .default([]),
 });
-const Group = z.object({ versions: z.array(z.object({ version: z.string() })) });
+const Group = z.object({ versions: z.array(Version) });
 /** Each version of a group costs one request. */
 const maxVersions = 10;
 /** An upgrade of an operator can remove the version in which a kind was found. */
@@ -57,32 +61,52 @@ export async function listCustomResources(
     );
   }
 
-  const lists = await pMap(await findResourceTypes(transport, caller, customResources, skip), read, { concurrency });
+  const names = Object.entries(customResources).flatMap(([group, plurals]) =>
+    plurals.map((plural) => formatGrantName({ group, plural })),
+  );
+  const lists = await pMap(await findResourceTypes(transport, caller, names, skip), read, { concurrency });
   return lists.flat().flatMap((object) => summarizeCustomResource(object) ?? []);
 }
 
 /**
- * Looks up the installed resources in their preferred versions.
+ * Looks up the installed types with some names, each in the best version that has it.
  *
- * @param plurals - By API group.
- * @param skip - Handles the error of one group, instead of throwing it.
+ * @param names - As `PLURAL.GROUP`. Either part can be `*`.
+ * @param skip - Handles the error of one group. By default, a group whose server does not answer is left out.
  */
 export async function findResourceTypes(
   transport: Transport,
   caller: CallerInfo,
-  plurals: Readonly<Record<string, readonly string[]>>,
-  skip?: (group: string, error: unknown) => never[],
+  names: readonly string[],
+  skip: (group: string, error: unknown) => never[] = skipGroup,
 ): Promise<ResourceType[]> {
+  if (names.length === 0) return [];
   const { groups } = await discover(transport, caller, '/apis', GroupList);
-  const types = await pMap(
-    // Each group and type is taken once, so that the server cannot choose the number of requests.
-    new Map(groups.filter(({ name }) => Object.hasOwn(plurals, name)).map((group) => [group.name, group])).values(),
-    ({ name, preferredVersion }) =>
-      listGroupTypes(transport, caller, name, preferredVersion.version).catch(skip && ((error) => skip(name, error))),
-    { concurrency },
+  // Each group and type is taken once, so that the server cannot choose the number of requests.
+  const all = new Map([coreGroup, ...groups].map((group) => [group.name, group]));
+  const findInGroup = async ({ name: group, preferredVersion, versions }: (typeof groups)[number]) => {
+    const own = names.filter((name) => name.slice(name.indexOf('.') + 1) === (group || 'core'));
+    const found = new Map<string, ResourceType>();
+    for (const version of new Set([preferredVersion, ...versions.slice(0, maxVersions)].map((item) => item.version))) {
+      for (const type of await listGroupTypes(transport, caller, group, version))
+        if (!found.has(formatGrantName(type))) found.set(formatGrantName(type), type);
+      // The preferred version need not have every kind of its group.
+      if (own.every((name) => found.has(name))) break;
+    }
+    return [...found.values()].filter((type) => names.some((name) => matchesGrantName(name, type)));
+  };
+  const wanted = [...all.values()].filter(({ name: group }) =>
+    names.some((name) => matchesGrantName(name, { group, plural: name.slice(0, name.indexOf('.')) })),
   );
-  const wanted = types.flat().filter(({ group, plural }) => plurals[group]?.includes(plural));
-  return [...new Map(wanted.map((type) => [`${type.group}/${type.plural}`, type])).values()];
+  const find = (group: (typeof groups)[number]) => findInGroup(group).catch((error) => skip(group.name, error));
+  return (await pMap(wanted.slice(0, maxGroups), find, { concurrency: 2 * concurrency })).flat();
+}
+
+const coreGroup = { name: '', preferredVersion: { version: 'v1' }, versions: [] };
+
+function skipGroup(_group: string, error: unknown): never[] {
+  if (error instanceof MendgateError) return [];
+  throw error;
 }
 
 /**
@@ -131,19 +155,8 @@ async function listVersions(transport: Transport, caller: CallerInfo, group: str
 }
 
 /** Lists all types that can be listed, built-in groups first. A group whose server does not answer is left out. */
-export async function listResourceTypes(transport: Transport, caller: CallerInfo): Promise<ResourceType[]> {
-  const { groups } = await discover(transport, caller, '/apis', GroupList);
-  const types = await pMap(
-    [{ name: '', preferredVersion: { version: 'v1' } }, ...groups.slice(0, maxGroups)],
-    ({ name, preferredVersion }) =>
-      listGroupTypes(transport, caller, name, preferredVersion.version).catch((error) => {
-        if (error instanceof MendgateError) return [];
-        throw error;
-      }),
-    { concurrency: 2 * concurrency },
-  );
-  return types.flat();
-}
+export const listResourceTypes = (transport: Transport, caller: CallerInfo): Promise<ResourceType[]> =>
+  findResourceTypes(transport, caller, ['*.*']);
 
 async function listGroupTypes(
   transport: Transport,

@@ -1,6 +1,7 @@
 import { access, mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import pMap from 'p-map';
+import { listChangedOtherKinds } from '../../contracts/changes/history.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
@@ -8,7 +9,17 @@ import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
-import { getApiVersion, highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import { nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import {
+  formatObjectRef,
+  getApiVersion,
+  highVolumeKinds,
+  Kind,
+  type KubeObject,
+  kinds,
+  type ObjectRef,
+  Pod,
+} from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceRedactor } from '../../core/platform/ports/evidence-sources.ts';
@@ -165,7 +176,12 @@ export async function writeSnapshot(
     };
     const list = async (namespace?: string) =>
       (await cluster.listCustomResources?.(namespace, skip).catch((error) => skip('custom resources', error))) ?? [];
-    const items = (await pMap(namespaceFilter ?? [undefined], list, { concurrency: 1 })).flat();
+    const summaries = (await pMap(namespaceFilter ?? [undefined], list, { concurrency: 1 })).flat();
+    // The revert of a change needs the whole object.
+    const read = async (ref: ObjectRef) => (await attempt({ verb: 'get', ...ref }, () => cluster.get(ref))) ?? [];
+    const changed = (await pMap(listChangedOtherKinds(options.history?.items ?? []), read, { concurrency: 4 })).flat();
+    const toKey = (item: KubeObject) => formatObjectRef({ ...item.metadata, kind: nameKindOf(item) });
+    const items = [...new Map([...summaries, ...changed].map((item) => [toKey(item), toApiObject(item)])).values()];
     if (items.length > 0)
       await writeAtomically('custom-resources.json', JSON.stringify(redactor.repeats(redactor.json(items))));
   }

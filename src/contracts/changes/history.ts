@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { addPeriod } from '../common/text.ts';
-import { Instant } from '../common/time.ts';
-import { KubeObject } from '../kubernetes/core.ts';
+import { Instant, secondsBetween } from '../common/time.ts';
+import { formatObjectRef, KubeObject, type ObjectRef, OtherKind } from '../kubernetes/core.ts';
 import { Change } from './change.ts';
 import { DetectionSettings } from './detection.ts';
 
@@ -15,10 +15,6 @@ export const HistorySettings = z.strictObject({
   intervalSeconds: z.int().min(5).max(3600),
   /** How long recorded changes are kept. */
   retentionDays: z.int().min(1).max(365),
-  /** Recorded besides the built-in kinds, as `PLURAL.GROUP`. The reader identity needs `list` on them. */
-  customResources: z
-    .array(text.regex(/^[a-z0-9]{1,63}(\.[a-z0-9][a-z0-9-]{0,62}){2,8}$/, 'must be like certificates.cert-manager.io'))
-    .max(50),
   detection: DetectionSettings,
 });
 export type HistorySettings = z.infer<typeof HistorySettings>;
@@ -73,6 +69,21 @@ export function summarizeGaps(gaps: readonly HistoryGap[]): string | undefined {
   return lines.length === 0 ? undefined : [...lines.slice(0, maxNames), ...more].map(addPeriod).join(' ');
 }
 
+/** Each costs a request, and is kept with the evidence. */
+const maxChangedObjects = 20;
+
+/** Lists the objects that changed last, of the kinds that Mendgate does not know. A change whose values are withheld does not count. */
+export function listChangedOtherKinds(changes: readonly Change[]): ObjectRef[] {
+  const refs = changes
+    .filter(({ diff, manifest }) => diff ?? manifest)
+    .toSorted((a, b) => secondsBetween(a.at, b.at))
+    .flatMap(({ object: { kind: name, ...object } }) => {
+      const kind = OtherKind.safeParse(name).data;
+      return kind ? { kind, ...(object.namespace && { namespace: object.namespace }), name: object.name } : [];
+    });
+  return [...new Map(refs.map((ref) => [formatObjectRef(ref), ref])).values()].slice(0, maxChangedObjects);
+}
+
 /** A change in the store. `cluster` is the cluster's ID, or `aws:REGION`. */
 export const StoredChange = z.strictObject({ tenant: text, cluster: text, id: text, change: Change });
 /** A gap that has ended, or whose end is known. */
@@ -117,7 +128,7 @@ export type ChangeCount = z.infer<typeof ChangeCount>;
 /** The objects of one kind in one namespace at the latest read. An object is fetched only if its version differs. */
 export const ObjectVersions = z.strictObject({
   namespace: text,
-  /** The kind, followed by the API group for a custom resource. */
+  /** The name of the kind. */
   type: text,
   objects: z.array(
     z.strictObject({

@@ -16,7 +16,7 @@ export function renderKubernetesStep(
 ): string {
   switch (step.type) {
     case 'kubernetes.patch':
-      return direction === 'forward' ? renderPatch(step.ref, step.patch, location) : renderInverse(step, location);
+      return direction === 'forward' ? renderPatch(step, step.patch, location) : renderInverse(step, location);
     case 'kubernetes.create':
       return direction === 'forward' ? renderCreation(step, location) : renderRemoval(step, location);
     case 'kubernetes.delete':
@@ -40,8 +40,9 @@ function formatVerb(verb: string, { kind, namespace, name }: ObjectRef, location
 const nameManager = ({ proposal }: CommandLocation): string[] =>
   proposal === undefined ? [] : [`--field-manager=${formatOwnManager(proposal)}`];
 
-function renderPatch(ref: ObjectRef, stored: readonly PatchOp[], location: CommandLocation): string {
+function renderPatch({ ref, isReplacement }: PatchStep, stored: readonly PatchOp[], location: CommandLocation): string {
   const ops = narrowTests(stored);
+  if (isReplacement) return renderReplacement(ref, ops, location);
   const patch = formatVerb('patch', ref, location, ...nameManager(location), '--type=json');
   if (!hasPlaceholder(ops)) return `${patch} -p ${quoteLines(formatList(ops.map(formatJson)))}`;
   const read = formatVerb('get', ref, location, '-o', 'json');
@@ -51,9 +52,32 @@ function renderPatch(ref: ObjectRef, stored: readonly PatchOp[], location: Comma
   );
 }
 
+/** Patches a copy of the object, and replaces the object with it. The original is saved, in case the creation fails. */
+function renderReplacement(ref: ObjectRef, ops: readonly PatchOp[], location: CommandLocation): string {
+  const print = hasPlaceholder(ops)
+    ? `${formatPatchFiller(ops, ref)} "$saved"`
+    : `printf %s ${quoteLines(formatList(ops.map(formatJson)))}`;
+  const patch = formatKubectl(location, ref.namespace, 'patch', '--local', '--type=json', '-o', 'json');
+  const replace = formatKubectl(location, ref.namespace, 'replace', '--force', ...nameManager(location), '-f', '-');
+  return formatScript(
+    chain(
+      'saved=$(mktemp)',
+      `${formatVerb('get', ref, location, '-o', 'json')} >"$saved"`,
+      `${formatWords('echo', `${ref.kind} ${ref.name} is kept in this file until it has been replaced:`)} "$saved"`,
+      `patch=$(${print})`,
+      `patched=$(printf %s "$patch" | ${patch} -f "$saved" --patch-file=/dev/stdin)`,
+      `printf %s "$patched" | ${replace}`,
+      'rm "$saved"',
+    ),
+  );
+}
+
 /** Which pods are stuck shows only after the controller has acted, so the user is told to look. */
-function renderInverse({ ref, inverse, rollBackPods }: PatchStep, location: CommandLocation): string {
-  const patch = renderPatch(ref, inverse, location);
+function renderInverse(step: PatchStep, location: CommandLocation): string {
+  const { ref, inverse, isReplacement, rollBackPods } = step;
+  // A replaced object has a new uid.
+  const ops = isReplacement ? inverse.filter(({ path }) => path !== '/metadata/uid') : inverse;
+  const patch = renderPatch(step, ops, location);
   const advice = `Delete any pod of ${ref.name} that stays unready. A ${ref.kind} does not replace it.`;
   return rollBackPods ? chain(patch, formatWords('echo', advice)) : patch;
 }

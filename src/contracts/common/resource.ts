@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { getShortKind, isKnownKind } from '../kubernetes/any-kind.ts';
 
 /**
  * What an alert, incident, finding or plan is about.
@@ -58,8 +59,15 @@ export const formatResource = ({ kind, namespace, name }: Resource): string =>
 export const nameResource = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>
   ['Workload', 'Deployment', 'StatefulSet', 'DaemonSet'].includes(kind) ? name : `${formatKind(kind)} ${name}`;
 
-/** Writes a CloudFormation type as words, such as `SQS Queue`. Other kinds stay as they are. */
-export const formatKind = (kind: string): string => kind.replace(/^AWS::/, '').replaceAll('::', ' ');
+/**
+ * Writes a kind for users. A CloudFormation type becomes words, such as `SQS Queue`. A Kubernetes kind loses its API
+ * group, unless it could then be taken for a built-in kind.
+ */
+export function formatKind(kind: string): string {
+  const short = getShortKind(kind);
+  if (isKubernetesResource({ kind }) && !isKnownKind(short)) return short;
+  return kind.replace(/^AWS::/, '').replaceAll('::', ' ');
+}
 
 /** Returns the account and Region of an AWS resource, which are shown in place of a cluster. Otherwise undefined. */
 export const formatAwsLocation = (resource: Resource | undefined): string | undefined =>

@@ -203,6 +203,14 @@ export interface RbacRule {
   readonly verbs: readonly string[];
 }
 
+/** Returns the name of a kind in a grant, which is `PLURAL.GROUP`. The core API group is written `core`. */
+export const formatGrantName = ({ group, plural }: { group: string; plural: string }): string =>
+  `${plural}.${group || 'core'}`;
+
+/** Whether a name of the form `PLURAL.GROUP` covers a kind. Either part can be `*`. */
+export const matchesGrantName = (name: string, { group, plural }: { group: string; plural: string }): boolean =>
+  [plural, '*'].some((item) => name === formatGrantName({ group, plural: item }) || name === `${item}.*`);
+
 /** The access that one action group or kind needs, and where it is granted. */
 export interface GroupGrant {
   /** The action group, or the kind as `PLURAL.GROUP`. */

@@ -6,6 +6,7 @@ import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { ConnectionInfo, ConnectorRequest } from '../connectors/request.ts';
 import { PlannedPullRequest, RenderedEffect, SourceChange } from '../gitops/source.ts';
+import { isKnownKind } from '../kubernetes/any-kind.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
 import { Command } from './command.ts';
@@ -53,6 +54,8 @@ export const PatchStep = StepBase.extend({
   inverse: z.array(PatchOp).min(1),
   /** If set, the rollback also deletes the unready pods of the failed revision. */
   rollBackPods: z.boolean().optional(),
+  /** Set if a field cannot be changed in place. A user then deletes the object, and creates it again with the patch. */
+  isReplacement: z.literal(true).optional(),
 });
 export type PatchStep = z.infer<typeof PatchStep>;
 
@@ -206,8 +209,12 @@ nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 /** Whether a user runs a step. */
 export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser !== undefined;
 
-/** Whether a user runs the undo of a step. Nobody has confirmed the text of a command's undo, whoever ran the command. */
-export const isUndoneByUser = (step: PlanStep): boolean => isUserStep(step) || step.type === 'command';
+/**
+ * Whether a user runs the undo of a step. Nobody has confirmed the text of a command's undo, whoever ran the command. An
+ * operator may destroy data when its custom resource is deleted again.
+ */
+export const isUndoneByUser = (step: PlanStep): boolean =>
+  isUserStep(step) || step.type === 'command' || (step.type === 'kubernetes.create' && !isKnownKind(step.ref.kind));
 
 /** Whether a user runs every step of a plan. It then needs no approval, because the user's credentials authorize it. */
 export const isSuggested = (plan: {

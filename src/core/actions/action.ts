@@ -5,7 +5,7 @@ import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
 import type { AwsStep, CommandStep, FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import type { RollbackOptions } from './kubernetes-steps.ts';
+import type { PatchOptions } from './kubernetes-steps.ts';
 
 /** The reason that an action does not apply, as a message for the user. */
 export interface ActionRefusal {
@@ -27,7 +27,7 @@ export type Write = {
   source?: PlanStep['source'] | undefined;
 } & Pick<PlanStep, 'fieldSources' | 'byUser'> &
   (
-    | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
+    | ({ verb: 'patch'; changes: FieldChange[] } & PatchOptions)
     | { verb: 'create' | 'delete' }
     /** With `pods`, `object` is their node or workload. */
     | { verb: 'evict'; pods?: readonly KubeObject[] }
@@ -88,6 +88,8 @@ export interface Action<P = unknown> {
   readonly group: string;
   /** The Kubernetes writes that Mendgate may make for it. Guardrails enforce them, and RBAC is generated from them. */
   readonly rules: readonly WriteRule[];
+  /** What it may also do to a target of any kind that an owner can grant by name. */
+  readonly verbForAnyKind?: Write['verb'];
   /** The kinds that `build` reads besides the target's. They are listed in the target's namespace, if it has one. */
   readonly reads: readonly Kind[] | ((targetKind: string) => readonly Kind[]);
   /** Set if it also changes objects other than its target and pods. Guardrails refuse that otherwise. */

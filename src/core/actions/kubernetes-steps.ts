@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
+import { formatKind } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type {
   CreateStep,
@@ -21,8 +22,8 @@ export interface StepOptions extends Pick<PlanStep, 'byUser'> {
   irreversible?: boolean;
 }
 
-/** What the rollback of a patch needs besides the inverse patch. */
-export type RollbackOptions = Pick<PatchStep, 'rollBackLast' | 'rollBackPods'>;
+/** How a patch is applied, and what its rollback needs besides the inverse patch. */
+export type PatchOptions = Pick<PatchStep, 'isReplacement' | 'rollBackLast' | 'rollBackPods'>;
 
 /** Allows for termination grace periods, and for replacements to become ready under a PodDisruptionBudget. */
 const removalTimeoutSeconds = 1800;
@@ -35,7 +36,7 @@ const removalTimeoutSeconds = 1800;
 export function buildPatchStep(
   object: KubeObject,
   changes: FieldChange[],
-  options: StepOptions & RollbackOptions,
+  options: StepOptions & PatchOptions,
 ): PatchStep {
   const step: PatchStep = {
     type: 'kubernetes.patch',
@@ -46,6 +47,7 @@ export function buildPatchStep(
   if (!options.rollBackLast && isOnlyRestart(object, changes)) return { ...step, effect: 'restart' };
   return {
     ...step,
+    ...(options.isReplacement && { isReplacement: true }),
     ...(options.rollBackLast && { rollBackLast: true }),
     ...(options.rollBackPods && { rollBackPods: true }),
   };
@@ -93,7 +95,7 @@ export function buildEvictStep(
 function buildBase(verb: string, { kind, metadata: { namespace, name } }: KubeObject, options: StepOptions) {
   const ref: ObjectRef = { kind: AnyKind.parse(kind), ...(namespace !== undefined && { namespace }), name };
   return {
-    title: options.title ?? `${verb} ${kind} ${name}`,
+    title: options.title ?? `${verb} ${formatKind(kind)} ${name}`,
     ...(options.byUser && { byUser: options.byUser }),
     ref,
     effect: options.irreversible ? ('irreversible' as const) : ('reversible' as const),

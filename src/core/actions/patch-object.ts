@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { isRecord, Json } from '../../contracts/common/json.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
+import { formatKind, formatResource } from '../../contracts/common/resource.ts';
 import { truncateText } from '../../contracts/common/text.ts';
+import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { patchActionId } from '../../contracts/remediation/sequence.ts';
@@ -14,17 +15,17 @@ import { listConsumers } from './consumers.ts';
 import { findTarget } from './edit.ts';
 import type { ChangeSummary } from './objects/define.ts';
 import { containsCredential, toDraft } from './objects/define.ts';
-import { nameField, parsePath, readField, toId, type Update, update } from './patch-path.ts';
+import { nameField, parsePath, pathPattern, readField, toId, type Update, update } from './patch-path.ts';
 import { formatAmount } from './quantities.ts';
 import { isEdit } from './sequence.ts';
 
 /** One edit of a field. Without `value` and `input`, it removes the field. */
 export const FieldPatch = z.strictObject({
-  /** Such as `spec.ports[http].targetPort`, `data[nginx.conf]` or, in a workload, `containers[app].env[MODE].value`. */
+  /** Such as `spec.ports[http].targetPort`, `data[nginx.conf]`, `spec.rules[0]["any key"]` or `containers[app].image`. */
   path: z
     .string()
     .max(500)
-    .regex(/^[a-zA-Z]+(?:\.[\w/-]+|\[[\w./-]+\])*$/, 'must be a path, such as containers[app].env[MODE].value'),
+    .regex(pathPattern, 'must be a path, such as containers[app].env[MODE].value or spec.rules[0]["any key"]'),
   /** The part of the field's text that the new value replaces. It must occur once. */
   replace: z.string().min(1).max(2000).optional(),
   value: Json.optional(),
@@ -45,6 +46,7 @@ export const patchObject: Action<z.infer<typeof Patch>> = {
   risk: 'medium',
   group: 'by kind',
   rules: [...revertRules, ...recreationRules.filter(({ kind }) => kind === 'ConfigMap')],
+  verbForAnyKind: 'patch',
   reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
   changesRelatedObjects: true,
   params: Patch,
@@ -58,8 +60,8 @@ export const patchObject: Action<z.infer<typeof Patch>> = {
     const result = applyEdits(object, edits, entered);
     if ('refused' in result) return { refused: `in ${formatResource(target)}, ${result.refused}` };
     const { after, clauses, enteredFields } = result;
-    const title = `${isNew ? 'Create' : 'Edit'} ${kind} ${name}: ${truncateText(clauses.join(', '), 160)}`;
-    const summary = { title, solution: `In ${kind} ${name}, ${clauses.join(', ')}.` };
+    const title = `${isNew ? 'Create' : 'Edit'} ${formatKind(kind)} ${name}: ${truncateText(clauses.join(', '), 160)}`;
+    const summary = { title, solution: `In ${formatKind(kind)} ${name}, ${clauses.join(', ')}.` };
     const draft = isNew ? draftNewConfigMap(context, summary, after) : draftEdit(context, summary, object, after);
     if ('refused' in draft || enteredFields.size === 0) return draft;
     const fieldSources = Object.fromEntries([...enteredFields].map((id) => [id, 'human'] as const));
@@ -69,7 +71,6 @@ export const patchObject: Action<z.infer<typeof Patch>> = {
 
 function draftEdit(context: ActionContext, summary: ChangeSummary, object: KubeObject, after: KubeObject) {
   if (object.kind !== 'ConfigMap') return draftPatch(context, summary, object, applyDefaults(object, after));
-  if (object.immutable === true) return { refused: `${formatResource(context.target)} is immutable` };
   return draftConfigMap(context, summary, { object, after });
 }
 
@@ -94,7 +95,9 @@ function applyEdits(
     const { path, replace, input } = edit;
     const keys = parsePath(object.kind, path);
     const given = input === undefined ? (edit.value ?? undefined) : (entered[input] ?? pendingValue);
-    const value = given === undefined ? undefined : replace === undefined ? toStoredForm(keys, given) : String(given);
+    // Only the schema of a custom resource says how its values are stored.
+    const store = (item: Json) => (isKnownKind(object.kind) ? toStoredForm(keys, item) : item);
+    const value = given === undefined ? undefined : replace === undefined ? store(given) : String(given);
     const result = applyEdit(after, keys, replace, value);
     if ('refused' in result) return { refused: `${path} ${result.refused}` };
     const edited = result.value as KubeObject;
@@ -127,7 +130,8 @@ const fixedField = /^(?:apiVersion|kind|status|metadata(?!\.(?:labels|annotation
 
 function applyEdit(object: KubeObject, keys: string[], replace: string | undefined, value: Json | undefined): Update {
   if (fixedField.test(keys.map(toId).join('.'))) return { refused: 'cannot be edited' };
-  if (keys.some((key) => /^\[?(?:__proto__|constructor|prototype)\]?$/.test(key))) return { refused: 'is no field' };
+  if (keys.some((key) => /^(?:__proto__|constructor|prototype)$/.test(toId(key)) || key === '["-"]'))
+    return { refused: 'is no field' };
   if (value !== undefined && containsCredential({ [nameField(keys)]: value }))
     return { refused: 'would get a value that looks like a credential, which a plan must not store' };
   return update(object, keys, (current) => {

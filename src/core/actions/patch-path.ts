@@ -1,5 +1,7 @@
 // The paths of `object.patch`, such as `containers[app].env[MODE].value`.
+
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { elementKeys } from '../evidence/changes/diff.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { ActionRefusal } from './action.ts';
 import { getTemplatePath, templateKinds } from './workloads/workload.ts';
@@ -7,17 +9,29 @@ import { getTemplatePath, templateKinds } from './workloads/workload.ts';
 /** A new value, which is undefined to remove the field. */
 export type Update = { value: unknown } | ActionRefusal;
 
+/** In brackets, a key is the name or position of a list element, or the key of a map. In quotes too, it is always the latter. */
+const bracketedKey = String.raw`\["(?:[^"\\\n]|\\["\\])*"\]|\[[^\]"\n]+\]`;
+/** Matches a whole path. */
+export const pathPattern = new RegExp(String.raw`^[a-zA-Z][\w-]*(?:\.[\w/-]+|${bracketedKey})*$`);
+const keyPattern = new RegExp(String.raw`${bracketedKey}|[\w/-]+`, 'g');
+
 /** Splits a path into its keys from the root of the object. The key of a list element or of a map keeps its brackets. */
 export function parsePath(kind: string, path: string): string[] {
   // The keys of these maps can contain dots.
-  const bracketed = path.replace(/(^data|\b(?:annotations|labels|nodeSelector))\.([^[\]]+)$/, '$1[$2]');
-  const keys = bracketed.match(/\[.*?\]|[\w/-]+/g) ?? [];
+  const dottedMap =
+    kind === 'ConfigMap'
+      ? /(^data|\b(?:annotations|labels))\.([^[\]]+)$/
+      : /\b(annotations|labels|nodeSelector)\.([^[\]]+)$/;
+  const keys = path.replace(dottedMap, '$1[$2]').match(keyPattern) ?? [];
   const isInPod = templateKinds.some((item) => item === kind) && keys[0] !== 'spec' && keys[0] !== 'metadata';
   return isInPod ? [...getTemplatePath(kind), 'spec', ...keys] : keys;
 }
 
-/** Removes the brackets of a key. */
-export const toId = (key: string): string => key.replace(/^\[|\]$/g, '');
+const isQuoted = (key: string): boolean => key.startsWith('["');
+
+/** Removes the brackets and quotes of a key. */
+export const toId = (key: string): string =>
+  isQuoted(key) ? key.slice(2, -2).replace(/\\(.)/g, '$1') : key.replace(/^\[|\]$/g, '');
 
 /** Names a field in a few words, such as `DB_HOST` or `readinessProbe.httpGet.path`. */
 export function nameField(keys: readonly string[]): string {
@@ -38,10 +52,15 @@ export function readField(object: KubeObject, path: string): unknown {
   return found;
 }
 
-/** The fields that identify an element of a list. */
-const elementKeys = ['name', 'mountPath', 'containerPort', 'port'];
-const hasId = (element: unknown, id: string): boolean =>
-  elementKeys.some((field) => String(asRecord(element)[field]) === id);
+const hasId = (element: unknown, id: string, fields = elementKeys): boolean =>
+  fields.some((field) => String(asRecord(element)[field]) === id);
+
+/** Lists the positions of the elements that have an ID in the most specific field in which any has it. */
+const findElements = (list: readonly unknown[], id: string): number[] =>
+  elementKeys
+    .map((field) => [...list.keys()].filter((index) => hasId(list[index], id, [field])))
+    .find(({ length }) => length > 0) ?? [];
+
 const mapField = /^(?:data|annotations|labels|nodeSelector|selector|matchLabels|limits|requests|hard)$/;
 
 /** Returns a copy with the value at the keys changed. As in the API server, a list or map that becomes empty is left out. */
@@ -53,9 +72,9 @@ export function update(
 ): Update {
   if (key === undefined) return change(node);
   const id = toId(key);
-  if (Array.isArray(node) || (node === undefined && key !== id && !mapField.test(parent))) {
+  if (Array.isArray(node) || (node === undefined && key !== id && !isQuoted(key) && !mapField.test(parent))) {
     const list: unknown[] = node ?? [];
-    const named = [...list.keys()].filter((index) => hasId(list[index], id));
+    const named = findElements(list, id);
     if (named.length > 1) return { refused: `is ambiguous: ${named.length} elements are named ${id}, so use an index` };
     const index = named[0] ?? (/^\d+$/.test(id) && Number(id) < list.length ? Number(id) : list.length);
     const isNamedNew = index === list.length && rest.length > 0;

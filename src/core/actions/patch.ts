@@ -68,6 +68,13 @@ export function isPatchApplied(object: KubeObject, step: PatchStep, direction: '
   );
 }
 
+/** Returns a step that replaces its object as it applies to the present one, which has another uid. Other steps stay as they are. */
+export function followReplacement(step: PatchStep, { metadata: { uid = '' } }: KubeObject): PatchStep {
+  if (!step.isReplacement) return step;
+  const withUid = (ops: PatchOp[]) => ops.map((op) => (op.path === '/metadata/uid' ? { ...op, value: uid } : op));
+  return { ...step, uid, patch: withUid(step.patch), inverse: withUid(step.inverse) };
+}
+
 /** Whether the field at a JSON Pointer has this value. Undefined stands for a missing field. */
 export function hasFieldValue(object: KubeObject, path: string, value: unknown): boolean {
   const field = getValueAt(object, parsePointer(path) ?? []);

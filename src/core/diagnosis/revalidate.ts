@@ -2,6 +2,7 @@ import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { describeGap, isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { OtherKind } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
@@ -120,7 +121,8 @@ export function listPreconditionQueries(precondition: Precondition, cluster: Clu
 export function findSubject(cluster: ClusterState, target: Target, cause?: Cause): ReturnType<ClusterState['get']> {
   const { kind, namespace, name } = target;
   const getCustom = cause?.kinds.length === 0 ? getCustomResource : getCustomWorkload;
-  const lookup = isBuiltInKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, target);
+  const listed = isBuiltInKind(kind) ? kind : OtherKind.safeParse(kind).data;
+  const lookup = listed ? cluster.get({ kind: listed, namespace, name }) : getCustom(cluster, target);
   if (lookup.is !== 'absent') return lookup;
   const missing =
     kind === 'ReplicaSet' ? findOrphanedWorkloads(cluster, namespace, []) : listMissingServices(cluster, namespace);

@@ -1,4 +1,8 @@
+import type { ResourceType } from '../platform/ports/cluster.ts';
+import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import { getKindGroup, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import { AnyKind } from '../../contracts/kubernetes/core.ts';
 import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
@@ -6,6 +10,7 @@ import { hasLastingEffect, hasRollback, isUserStep, leaveToUser } from '../../co
 import { parseAdmissionError } from '../evidence/cluster/admission/rejection-messages.ts';
 import { isSameTarget } from '../evidence/format.ts';
 import { describeMissingGrants } from '../planning/permissions.ts';
+import { requireCluster } from '../platform/access/tenancy/clusters.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import { type DryRunContext, isRejection, type StepDryRun } from './executors/executor.ts';
@@ -58,7 +63,7 @@ export async function dryRunSteps(
     results.map((result) => result.rollback),
     ' ',
   );
-  const missingGrants = describeMissingGrants(context.proposal.plan, ungranted);
+  const missingGrants = describeMissingGrants(context.proposal.plan, ungranted, await findTypes(ungranted, context));
   const dryRun = redactJson({
     at: context.now,
     ok: forward.ok && rollback.ok,
@@ -70,6 +75,19 @@ export async function dryRunSteps(
     ...(missingGrants && { missingGrants }),
   });
   return { dryRun, steps };
+}
+
+/** Looks up the kinds that Mendgate does not know, because a grant names a kind by its plural. */
+async function findTypes(
+  steps: readonly PlanStep[],
+  { ports, proposal }: Omit<DryRunContext, 'index'>,
+): Promise<ResourceType[]> {
+  const otherKinds = steps
+    .filter(targetsCluster)
+    .flatMap(({ ref }) => (isKnownKind(ref.kind) ? [] : AnyKind.parse(ref.kind)));
+  if (otherKinds.length === 0) return [];
+  const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
+  return (await cluster.findResourceTypes?.(otherKinds.map((kind) => `*.${getKindGroup(kind) || 'core'}`))) ?? [];
 }
 
 const refuseTarget = (name: string): StepCheck => ({

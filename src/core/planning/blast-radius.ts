@@ -13,6 +13,8 @@ import { listPvcReferences } from '../evidence/cluster/storage/pvcs.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { matchesLabelSelector } from '../evidence/cluster/workloads/label-selector.ts';
 import { normalizeWorkload } from '../evidence/cluster/workloads/normalize.ts';
+import { listOperatedWorkloads } from '../evidence/cluster/workloads/operated-workloads.ts';
+import { toTarget } from '../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord, parsePods, parseServices } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -52,6 +54,9 @@ interface PodGroup {
 
 function listAffectedPods(cluster: ClusterState, object: KubeObject): PodGroup[] {
   const { namespace } = object.metadata;
+  // Mendgate cannot tell what a custom resource without workloads affects, so that counts for its whole namespace.
+  const operated = listOperatedWorkloads(cluster, toTarget(object));
+  if (operated.length > 0) return operated.flatMap((item) => listAffectedPods(cluster, item));
   const workload = object.kind !== 'Pod' && isWorkloadKind(object.kind) ? normalizeWorkload(object) : undefined;
   if (workload !== undefined && 'value' in workload) {
     const { spec, status } = workload.value;

@@ -1,4 +1,4 @@
-import { includesRevert, undoActionId } from '../../contracts/changes/revert.ts';
+import { undoActionId } from '../../contracts/changes/revert.ts';
 import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
@@ -100,7 +100,7 @@ export function checkGuardrails(plan: Plan, guardrails: Guardrails, ownNamespace
   }
   const [namespace] = own.flatMap((step) => findProtectedNamespace(step, plan, guardrails) ?? []);
   if (namespace !== undefined) return toResult(toViolation('namespace', namespace, 'only unprotected namespaces'));
-  const ungranted = own.filter(targetsCluster).find(({ ref }) => !isWrittenByAction(ref.kind));
+  const ungranted = own.filter(targetsCluster).find(({ ref }) => !isGrantable(ref));
   if (ungranted !== undefined)
     return toResult(toViolation('ref.kind', ungranted.ref.kind, 'only a user to change this kind'));
   const disabled = listPlanActions(plan).find((id) => guardrails.disabledActions.includes(id));
@@ -128,8 +128,9 @@ export const leaveProtectedSteps = (plan: Plan, guardrails: Guardrails, ownNames
   }),
 });
 
-const isWrittenByAction = (kind: string): boolean =>
-  actions.some(({ rules }) => rules.some((rule) => rule.kind === kind));
+/** A kind is granted by name only in namespaces, so a cluster-scoped one needs an action group. */
+const isGrantable = ({ kind, namespace }: Target): boolean =>
+  namespace !== undefined || actions.some(({ rules }) => rules.some((rule) => rule.kind === kind));
 
 function findStepProtection(step: PlanStep, ownNamespace: string | undefined): Protection | undefined {
   const written = targetsCluster(step) ? [step.ref, ...listRemovedPods({ steps: [step] })] : [];
@@ -179,10 +180,10 @@ function findDraftViolation({ action: { id, risk, params }, steps, target }: Pla
   if (risk !== assessRisk(action, steps)) return toViolation('action.risk', risk, assessRisk(action, steps));
   if (steps.length > guardrails.maxOperations)
     return toViolation('operations', steps.length, `${guardrails.maxOperations} at most`);
+  const editsAnyField = listCallParts({ id, params }, target).some((part) => part.action.verbForAnyKind !== undefined);
   for (const [index, step] of steps.entries()) {
     if (!changesCluster(step)) continue;
-    const violation =
-      findScopeViolation(step, action, params, target) ?? findContentViolation(step, includesRevert({ id, params }));
+    const violation = findScopeViolation(step, action, params, target) ?? findContentViolation(step, editsAnyField);
     if (violation !== undefined) return { ...violation, field: `operations.${index}.${violation.field}` };
   }
   return undefined;
@@ -195,10 +196,10 @@ function findScopeViolation(
   target: Target,
 ): Violation | undefined {
   const kind = type === 'kubernetes.evict' ? 'Pod' : ref.kind;
-  const verbs = listCallParts({ id: action.id, params }, target)
-    .flatMap((part) => listRules(part.action, part.target.kind))
-    .filter((rule) => rule.kind === kind)
-    .flatMap((rule) => rule.verbs);
+  const verbs = listCallParts({ id: action.id, params }, target).flatMap((part) => [
+    ...listRules(part.action, part.target.kind).flatMap((rule) => (rule.kind === kind ? rule.verbs : [])),
+    ...(part.target.kind === kind && part.action.verbForAnyKind ? [part.action.verbForAnyKind] : []),
+  ]);
   // The declared writes are those that Mendgate can be granted.
   if (byUser === undefined && !verbs.some((verb) => type === `kubernetes.${verb}`))
     return toViolation('ref.kind', ref.kind, `only the writes that ${action.id} declares`);
@@ -208,23 +209,21 @@ function findScopeViolation(
   return toViolation('ref', formatResource(ref), 'the target of the plan');
 }
 
-/** No patch may change ownership, finalizers, labels or status. */
+/** What an action for particular kinds may change. */
 const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
-/** A revert also restores labels, and the fields of a ServiceAccount, which has no spec. */
-const revertibleField = /^\/(?:metadata\/labels|imagePullSecrets|automountServiceAccountToken)(?:\/|$)/;
-/** The kinds that only a user changes, such as a Role, have their content at the top level. */
-const contentField = /^\/(?!(?:metadata|status)(?:\/|$))/;
+/** Many kinds have their content at the top level. No patch may change identity, ownership, finalizers or status. */
+const contentField = /^\/(?!(?:apiVersion|kind|status|metadata(?!\/(?:labels|annotations)(?:\/|$)))(?:\/|$))/;
 
-function findContentViolation(step: KubernetesStep, isRevert: boolean): Violation | undefined {
+function findContentViolation(step: KubernetesStep, editsAnyField: boolean): Violation | undefined {
   if (step.type === 'kubernetes.create') {
     const manifest = KubeObject.safeParse(step.manifest).data;
     const key = manifest && toObjectKey(manifest);
     return key === toTargetKey(step.ref) ? undefined : toViolation('manifest', key, 'the object that the step names');
   }
   if (step.type !== 'kubernetes.patch') return undefined;
-  const allowed = [editableField, ...(isRevert ? [revertibleField] : []), ...(isUserStep(step) ? [contentField] : [])];
-  const forbidden = step.changes.find(({ path }) => !allowed.some((field) => field.test(path)));
-  if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
+  const forbidden = step.changes.find(({ path }) => !(editsAnyField ? contentField : editableField).test(path));
+  const allowed = editsAnyField ? 'only content, labels and annotations' : 'only spec, data and annotations';
+  if (forbidden !== undefined) return toViolation('changes', forbidden.path, allowed);
   return findPatchMismatch(step);
 }
 

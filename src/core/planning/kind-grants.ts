@@ -2,12 +2,9 @@
 
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
+import { formatGrantName } from '../../contracts/deployment/clusters.ts';
 import { kinds } from '../../contracts/kubernetes/core.ts';
 import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
-
-/** Returns the name of a kind in a grant. The core API group is written `core`. */
-export const formatGrantName = ({ group, plural }: { group: string; plural: string }): string =>
-  `${plural}.${group || 'core'}`;
 
 const matchAny = (types: readonly { group: string; plural: string }[]): string =>
   `^(${types.map((type) => formatGrantName(type).replaceAll('.', '[.]')).join('|')})$`;

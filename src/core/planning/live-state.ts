@@ -9,7 +9,7 @@ import {
 } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, Kind } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -26,6 +26,7 @@ import {
 } from '../actions/safety/evidence.ts';
 import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
+import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { createClusterState, createEmptyState } from '../evidence/state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../evidence/types.ts';
@@ -144,7 +145,8 @@ async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> 
 function listQueries({ target: { kind: targetKind, namespace }, reads, mayScale }: Subject): ListQuery[] {
   const own = AnyKind.safeParse(targetKind).data;
   if (own === undefined) return [];
-  return [own, ...listRelatedKinds(own), ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
+  const operated = isKnownKind(own) ? [] : longRunningKinds;
+  return [own, ...operated, ...listRelatedKinds(own), ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
     verb: 'list',
     kind,
     namespace: selectNamespace(kind, namespace),

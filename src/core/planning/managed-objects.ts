@@ -1,7 +1,9 @@
 import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
+import { formatKind } from '../../contracts/common/resource.ts';
 import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
+import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
@@ -19,7 +21,7 @@ import { maskJson } from '../platform/common/masking.ts';
 import { renderDiff } from './diff.ts';
 import { hasSourceChecksum, isGenerated, isMendgateAnnotation } from './generated-fields.ts';
 import { describeValueChanges } from './helm-conventions.ts';
-import { buildMergePatch, diffSource } from './source-changes.ts';
+import { buildMergePatch, diffObjectSource } from './source-changes.ts';
 
 /** Longer than the executor's own limits, which end with a more specific outcome. */
 const gitTimeoutSeconds = 7 * 86_400;
@@ -85,9 +87,11 @@ function toManagedChange(write: Write): ManagedChange | undefined {
   const { object } = write;
   const manager = findResourceManager(object);
   if (write.isRecreation && manager?.isGitOps)
-    return { object, manager, write, changes: [{ path: [], after: object as Json }], generated: [] };
+    return { object, manager, write, changes: [{ path: [], after: toApiObject(object) as Json }], generated: [] };
   if (write.verb !== 'patch' || manager === undefined) return undefined;
-  const all = diffSource(object, applyChanges(object, write.changes)).filter((change) => !isMendgateAnnotation(change));
+  const all = diffObjectSource(object, applyChanges(object, write.changes)).filter(
+    (change) => !isMendgateAnnotation(change),
+  );
   const { changes = [], generated = [] } = Object.groupBy(all, (change) =>
     isGenerated(object, change) ? 'generated' : 'changes',
   );
@@ -154,7 +158,7 @@ export const listCommittedSteps = (steps: readonly PlanStep[]): PlacedStep[] =>
 
 /** Names the objects of some steps. */
 export const formatObjects = (...steps: Pick<PlanStep, 'ref'>[]): string =>
-  steps.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ');
+  steps.map(({ ref }) => `${formatKind(ref.kind)} ${ref.name}`).join(', ');
 
 /** Says what a user must commit for some steps, as an instruction. */
 function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): string {
@@ -220,7 +224,7 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
 function describeManagedChanges(managed: readonly ManagedChange[]): string[] {
   const groups = Map.groupBy(managed, (item) => `managed by ${item.manager.name}${describeConsequence(item)}`);
   return [...groups].flatMap(([predicate, items]) => {
-    const byName = Map.groupBy(items, ({ object }) => `${object.kind} ${object.metadata.name}`);
+    const byName = Map.groupBy(items, ({ object }) => `${formatKind(object.kind)} ${object.metadata.name}`);
     const advice = [...byName].flatMap(([name, own]) => {
       const text = own.flatMap(listValueAdvice).join(' ');
       return text ? `${byName.size > 1 ? `${name}: ` : ''}${text}` : [];

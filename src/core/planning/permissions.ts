@@ -1,11 +1,14 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
+import { formatGrantName } from '../../contracts/deployment/clusters.ts';
+import { isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
-import { formatGrantName, hasPodTemplate, parseGrantName, podDryRunRule, resolveKindGrant } from './kind-grants.ts';
+import { type ResourceType } from '../platform/ports/cluster.ts';
+import { findGrantRefusal, hasPodTemplate, parseGrantName, podDryRunRule, resolveKindGrant } from './kind-grants.ts';
 
 const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rule) => ({ group, ...rule })));
 
@@ -84,13 +87,15 @@ function toRule(kind: Kind, verb: Write['verb']): RbacRule {
  * never writes.
  *
  * @param denied - The steps that it has no permission for.
+ * @param types - The types of their objects, for the kinds that Mendgate does not know.
  */
 export function describeMissingGrants(
   plan: Pick<Plan, 'action' | 'target'>,
   denied: readonly PlanStep[],
+  types: readonly ResourceType[] = [],
 ): string | undefined {
   const list = (values: readonly string[]) => [...new Set(values)].join(' ');
-  const groups = list(denied.filter(targetsCluster).flatMap(({ ref }) => findGrant(plan, ref) ?? []));
+  const groups = list(denied.filter(targetsCluster).flatMap(({ ref }) => findGrant(plan, ref, types) ?? []));
   const awsActions = list(denied.flatMap((step) => (step.type === 'aws.change' ? step.change.action : [])));
   const grants = [
     groups && `connect the cluster with "--allow ${groups}", or add that to cluster.allow in the Helm values`,
@@ -100,13 +105,19 @@ export function describeMissingGrants(
   return grants.length > 0 ? `To let Mendgate make such a change itself, ${grants.join(', and ')}.` : undefined;
 }
 
-/** Returns the value of `--allow` that covers a write of a plan. */
-function findGrant({ action: call, target }: Pick<Plan, 'action' | 'target'>, { kind, namespace }: Target) {
+/** Returns the value of `--allow` that covers a write of a plan: an action group if there is one, and else the kind. */
+function findGrant(
+  { action: call, target }: Pick<Plan, 'action' | 'target'>,
+  { kind, namespace }: Target,
+  types: readonly ResourceType[],
+): string | undefined {
   const parts = listCallParts(call, target);
   const groups = parts.flatMap(({ action, target }) =>
     listRules(action, target.kind).flatMap((rule) => (rule.kind === kind ? (rule.group ?? action.group) : [])),
   );
-  const group = groups[0] ?? parts[0]?.action.group;
-  if (group === undefined) return undefined;
-  return namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
+  const group = [...groups, parts[0]?.action.group].find((item) => item && listActionGroups().includes(item));
+  if (group !== undefined) return namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
+  const type = isKnownKind(kind) ? kinds[kind] : types.find((item) => nameKind(item) === kind);
+  const name = type && formatGrantName(type);
+  return name && namespace && !findGrantRefusal(name, 'write') ? `${name}=${namespace}` : undefined;
 }

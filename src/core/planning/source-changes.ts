@@ -1,5 +1,7 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
+import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import { type KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { diffValues, diffWhole } from '../platform/common/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -22,6 +24,12 @@ const restartAnnotation = 'kubectl.kubernetes.io/restartedAt';
 /** Lists the changes that the source of an object needs to get from one version to another. */
 export const diffSource = (before: unknown, after: unknown, path: FieldPath = []): SourceChange[] =>
   diffValues(before, after, path, diffByMergeKey);
+
+/** Like {@link diffSource}, for a whole object. A custom resource has no merge keys, so a patch replaces each list as a whole. */
+export const diffObjectSource = (before: KubeObject, after: KubeObject): SourceChange[] =>
+  diffValues(before, after, [], (old, edited, path: FieldPath) =>
+    isKnownKind(before.kind) || !Array.isArray(old ?? edited) ? diffByMergeKey(old, edited, path) : undefined,
+  );
 
 function diffByMergeKey(before: unknown, after: unknown, path: FieldPath): SourceChange[] | undefined {
   const field = path.at(-1);
@@ -133,7 +141,7 @@ export function buildMergePatch(
   object: { apiVersion: string; kind: string; name: string },
   changes: readonly SourceChange[],
 ): Json {
-  let patch: Json = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name: object.name } };
+  let patch: Json = { apiVersion: object.apiVersion, kind: getShortKind(object.kind), metadata: { name: object.name } };
   for (const change of changes) patch = withField(patch, change.path, toPatchValue(change)) ?? null;
   return patch;
 }

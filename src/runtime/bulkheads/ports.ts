@@ -55,6 +55,7 @@ const clusterMethods: MethodKinds<Cluster> = {
   listCustomResources: 'read',
   listObjects: 'read',
   listResourceTypes: 'read',
+  listReadableResources: 'read',
   findResourceTypes: 'read',
   findGitOpsObjects: 'read',
   logs: 'read',

@@ -245,8 +245,8 @@ test('RBAC, nodes and namespaces are recorded, and credentials are not', async (
   expect(JSON.stringify(writes)).not.toMatch(/correct-horse|"vault"/);
 });
 
-test('a custom resource is a gap while it is forbidden, and is recorded once it is allowed', async () => {
-  const { kube, cart, record, list } = await install('custom', { customResources: ['widgets.example.com'] });
+test('a custom resource is recorded once the reader may list it, without any setting', async () => {
+  const { kube, cart, record, list } = await install('custom');
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   await kube.create('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: 'widgets.example.com' },
@@ -265,7 +265,7 @@ test('a custom resource is a gap while it is forbidden, and is recorded once it 
   await record();
   await patch(cart, 'admin', { spec: { minReadySeconds: 1 } });
   await record();
-  expect((await list()).gaps).toMatchObject([{ kind: 'Widget', reason: 'the reader identity may not list it' }]);
+  expect((await list()).gaps).toEqual([]);
   expect((await list()).changes).toMatchObject([{ object: { kind: 'Deployment' } }]);
 
   const rbac = '/apis/rbac.authorization.k8s.io/v1';
@@ -280,8 +280,26 @@ test('a custom resource is a gap while it is forbidden, and is recorded once it 
   await record();
 
   const { changes, gaps } = await list();
-  expect(changes[0]).toMatchObject({ object: { kind: 'Widget' }, message: 'spec.size changed from 1 to 2' });
-  expect(gaps.map(({ to }) => to <= (changes[0]?.at ?? ''))).toEqual([true]);
+  expect(changes[0]).toMatchObject({ object: { kind: 'Widget.example.com' }, message: 'spec.size changed from 1 to 2' });
+  expect(gaps).toEqual([]);
+});
+
+test('an EndpointSlice is recorded as created only if no controller has made it', async () => {
+  const { kube, record, list } = await install('slices');
+  await record();
+  await kube.create('/api/v1/namespaces/slices/services', {
+    metadata: { name: 'db' },
+    spec: { selector: { app: 'db' }, ports: [{ port: 5432 }] },
+  });
+  const slices = '/apis/discovery.k8s.io/v1/namespaces/slices/endpointslices';
+  const metadata = { name: 'db-extra', labels: { 'kubernetes.io/service-name': 'db' } };
+  await kube.create(slices, { metadata, addressType: 'IPv4', endpoints: [{ addresses: ['10.9.9.9'] }] });
+  const hasOwnSlice = async () => (await reader.list('EndpointSlice', 'slices')).some((slice) => slice.metadata.ownerReferences?.[0]?.name === 'db');
+  await pollUntil("the controller's slice", hasOwnSlice, { timeoutMs: 60_000 });
+  await record();
+
+  const changes = (await list()).changes.filter(({ object }) => object.kind === 'EndpointSlice');
+  expect(changes).toMatchObject([{ object: { name: 'db-extra' }, type: 'created' }]);
 });
 
 test("a server's incident and snapshot have a change that was made after the last scheduled read", async () => {

@@ -1,5 +1,6 @@
-import { formatResource } from '../../../contracts/common/resource.ts';
-import { type Deployment, Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatKind, formatResource } from '../../../contracts/common/resource.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { AnyKind, type Deployment, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getManifest } from '../../evidence/changes/desired-state.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
@@ -9,7 +10,7 @@ import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
-import { explainUngranted, type GroupsByKind, omit, restartConsumers, toRules } from './support.ts';
+import { type GroupsByKind, leaveUngrantable, omit, restartConsumers, toRules } from './support.ts';
 
 /** Creating a kind also allows deleting it, so a kind that no other action creates has a group of its own. */
 const groups: GroupsByKind = {
@@ -35,10 +36,14 @@ export function draftRecreation(manifest: KubeObject, context: ActionContext): A
   const object = getManifest(manifest);
   const refusal = findObstacle(manifest, object, context);
   if (refusal !== undefined) return refusal;
-  const title = `Recreate ${target.kind} ${target.name}`;
+  const title = `Recreate ${formatKind(target.kind)} ${target.name}`;
   const solution = 'Create it from its last recorded state.';
-  const byUser = Object.hasOwn(groups, target.kind) ? undefined : { reason: explainUngranted(target.kind, 'recreate') };
-  const write = { verb: 'create', object, isRecreation: true, byUser } as const;
+  const runner = hasPlaceholder(object)
+    ? {
+        byUser: { reason: 'some of its values look like secrets, so they were not recorded and must be entered again' },
+      }
+    : leaveUngrantable(object, groups);
+  const write = { verb: 'create', object, isRecreation: true, ...runner } as const;
   if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [write]);
   const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
   const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
@@ -64,9 +69,10 @@ function findObstacle(
   const label = formatResource(target);
   if (toObjectKey(manifest) !== toTargetKey(target))
     return { refused: `the manifest is not that of ${label}: diagnose again` };
-  const kind = Kind.safeParse(target.kind).data;
-  const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
-  if (found?.is === 'found') return { refused: `${label} exists again: diagnose again` };
+  const kind = AnyKind.safeParse(target.kind).data;
+  if (kind === undefined) return omit(`the API group of ${label} was not recorded: apply its manifest yourself`);
+  const found = cluster.get({ kind, namespace: target.namespace, name: target.name });
+  if (found.is === 'found') return { refused: `${label} exists again: diagnose again` };
   if (kind === 'PersistentVolumeClaim')
     return omit(
       `a new ${label} would not have the data of the deleted one: bind its retained volume, or restore a backup`,
@@ -77,11 +83,10 @@ function findObstacle(
       `a new ${label} would be empty: ${kind === 'Node' ? 'restart its kubelet, or replace the machine' : 'deploy its applications again'}`,
     );
   const manager = findResourceManager(manifest);
-  const canRestoreInGit = kind && findResourceManager(object)?.isGitOps && !hasPlaceholder(object);
+  const canRestoreInGit = findResourceManager(object)?.isGitOps && !hasPlaceholder(object);
   if (manager?.reverts && !canRestoreInGit)
     return omit(`${label} was managed by ${manager.name}, which would remove it again: restore it at the source`);
-  if (hasPlaceholder(object))
-    return omit(`values of ${label} were redacted because they look like secrets: create it from your own manifest`);
-  if (kind === undefined) return omit(`${label} is a custom resource: apply its manifest from the change history`);
-  return found?.is === 'unknown' ? { refused: `${label} could not be read: ${found.reason}` } : undefined;
+  // A snapshot never shows that an object of another kind is absent. Its creation fails if it is not.
+  const isUnread = found.is === 'unknown' && isKnownKind(kind);
+  return isUnread ? { refused: `${label} could not be read: ${found.reason}` } : undefined;
 }

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { FieldDiff } from '../../../contracts/changes/change.ts';
 import { ReleasePart, revertActionIds } from '../../../contracts/changes/revert.ts';
-import { isAwsResource } from '../../../contracts/common/resource.ts';
+import { formatKind, isAwsResource } from '../../../contracts/common/resource.ts';
 import { Instant } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
@@ -42,6 +42,7 @@ export const revertChange: Action<z.infer<typeof Revert>> = {
   id: revertActionIds.revert,
   title: 'Revert a change',
   rules: revertRules,
+  verbForAnyKind: 'patch',
   reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
   params: Revert,
   listInputs: ({ fields }) => askForHiddenValue(fields),
@@ -61,6 +62,7 @@ export const recreateObject: Action<z.infer<typeof Recreation>> = {
   id: revertActionIds.recreate,
   title: 'Recreate a deleted object',
   rules: recreationRules,
+  verbForAnyKind: 'create',
   reads: (kind) => (kind === 'ConfigMap' || templateKinds.some((item) => item === kind) ? consumerKinds : []),
   params: Recreation,
   build: (params, context) => draftRelease(draftRecreation(params.manifest, context), params, context),
@@ -112,7 +114,7 @@ const draftPart = (
     ? draftRecreation(manifest, { ...context, target: object })
     : draftRevert({ fields }, { ...context, target: object });
 
-const formatName = ({ object }: ReleasePart): string => `${object.kind} ${object.name}`;
+const formatName = ({ object }: ReleasePart): string => `${formatKind(object.kind)} ${object.name}`;
 
 /** Pods read their configuration when they start, so each workload rolls out once, and last in both directions. */
 function orderWrites(writes: readonly Write[]): Write[] {

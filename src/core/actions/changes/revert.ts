@@ -1,14 +1,10 @@
-import {
-  describeFieldDiff,
-  type FieldDiff,
-  formatFieldName,
-  formatFieldPath,
-} from '../../../contracts/changes/change.ts';
+import { describeFieldDiff, type FieldDiff, formatFieldName } from '../../../contracts/changes/change.ts';
 import { labelFields } from '../../../contracts/changes/field-label.ts';
 import { describeDiff } from '../../../contracts/changes/sentence.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
+import { formatKind, formatResource } from '../../../contracts/common/resource.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
-import { Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
@@ -23,7 +19,8 @@ import { type ChangeSummary, containsCredential, toDraft } from '../objects/defi
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
 import { hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
-import { explainUngranted, type GroupsByKind, omit, restartConsumers, toRules } from './support.ts';
+import { planReplacement } from './immutable-fields.ts';
+import { type GroupsByKind, leaveUngrantable, omit, restartConsumers, toRules } from './support.ts';
 
 /** RBAC cannot tell a revert from another patch, so a kind that other actions patch has their group. */
 const groups: GroupsByKind = {
@@ -41,7 +38,7 @@ const groups: GroupsByKind = {
   ServiceAccount: 'service-accounts',
 };
 
-/** Whether an owner can let Mendgate patch any field of a kind. A user patches the other kinds. */
+/** Whether an action group covers any patch of a kind. The safety check knows the fields of these kinds. */
 export const isPatchGranted = (kind: string): boolean => Object.hasOwn(groups, kind);
 
 /** The writes of a revert, by the kind of its target. */
@@ -62,8 +59,6 @@ export function draftRevert(
 ): ActionDraft | ActionRefusal {
   const { target } = context;
   const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
-  if (!Kind.safeParse(target.kind).success)
-    return refuseWithEdits(`${target.kind} is a custom resource`, target, fields);
   const found = findTarget(context);
   if ('refused' in found) return found;
   const { object } = found;
@@ -73,18 +68,19 @@ export function draftRevert(
       refused: `${formatFieldName(result.field.path)} of ${formatResource(target)} was edited again, and a revert never overwrites a newer edit: diagnose again`,
     };
   const after = applyDefaults(object, result.object);
-  const immutable = findImmutableField(object, after, fields);
-  if (immutable !== undefined)
-    return omit(`${immutable} of ${formatResource(target)} cannot be changed in place: replace the object`);
   if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
     return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
   if (params.value !== undefined && containsCredential(params.value))
     return refuseWithEdits('the value is a credential, which a plan must not store', target, params.fields);
   const summary = {
-    title: `Revert ${labelFields(listMainFields(fields))} of ${target.kind} ${target.name}`,
+    title: `Revert ${labelFields(listMainFields(fields))} of ${formatKind(target.kind)} ${target.name}`,
     solution: describeUndo(target, fields),
   };
-  if (asRecord(after.spec).paused === true && fields.some(({ path }) => path.includes('template')))
+  if (
+    isKnownKind(target.kind) &&
+    asRecord(after.spec).paused === true &&
+    fields.some(({ path }) => path.includes('template'))
+  )
     return omit(refusePaused(target).refused);
   if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
   return draftPatch(context, summary, object, after);
@@ -124,6 +120,7 @@ function addsPlaceholder(before: KubeObject, after: KubeObject): boolean {
 
 /** Writes the pod template as the API server stores it, because the rollback tests the written values. */
 export function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObject {
+  if (!isKnownKind(before.kind)) return reverted;
   const after = structuredClone(reverted);
   const [old, spec] = [before, after].map((object) =>
     asRecord(getField(object, [...getTemplatePath(object.kind), 'spec'])),
@@ -139,29 +136,6 @@ export function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObj
   return after;
 }
 
-/** Source: the update validation of each kind in Kubernetes 1.36. The dry run finds any others. */
-const immutableFields: Partial<Record<string, RegExp>> = {
-  Deployment: /^spec\.selector\b/,
-  DaemonSet: /^spec\.selector\b/,
-  StatefulSet: /^spec\.(?:selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/,
-  Service: /^spec\.clusterIPs?\b/,
-  ResourceQuota: /^spec\.scope/,
-  Node: /^(?:status|spec\.(?:podCIDRs?|providerID))\b/,
-  RoleBinding: /^roleRef\b/,
-  ClusterRoleBinding: /^roleRef\b/,
-  IngressClass: /^spec\.controller\b/,
-  PriorityClass: /^(?:value|preemptionPolicy)\b/,
-  StorageClass: /^(?:provisioner|parameters|reclaimPolicy|volumeBindingMode)\b/,
-};
-
-function findImmutableField(before: KubeObject, after: KubeObject, fields: readonly FieldDiff[]): string | undefined {
-  const frozen =
-    before.immutable === true || after.immutable === true ? /^(?!metadata\.)/ : immutableFields[before.kind];
-  // A Service gets and loses its address with the type ExternalName.
-  if ([before, after].some(({ spec }) => asRecord(spec).type === 'ExternalName')) return undefined;
-  return fields.map(({ path }) => formatFieldPath(path)).find((path) => frozen?.test(path));
-}
-
 /** Drafts the patch that turns an object into `after`, and gets a new pod template to the failing pods. */
 export function draftPatch(
   { cluster, target }: ActionContext,
@@ -169,10 +143,14 @@ export function draftPatch(
   object: KubeObject,
   after: KubeObject,
 ): ActionDraft | ActionRefusal {
-  const byUser = isPatchGranted(target.kind) ? undefined : { reason: explainUngranted(target.kind, 'change') };
-  const patch = { verb: 'patch', object, changes: diffFields([], object, after), byUser } as const;
+  const replacement = planReplacement(object, after);
+  if ('refused' in replacement) return replacement;
+  const options = { ...leaveUngrantable(object, groups), ...replacement };
+  const patch = { verb: 'patch', object, changes: diffFields([], object, after), ...options } as const;
   const [old, template] = [object, after].map((item) => getValueAt(item, getTemplatePath(item.kind)));
-  if (isJsonEqual(old, template)) return toDraft(summary, [patch]);
+  // An operator rolls out the template of a custom resource in its own way.
+  const isRollout = isKnownKind(object.kind) && !replacement.isReplacement && !isJsonEqual(old, template);
+  if (!isRollout) return toDraft(summary, [patch]);
   if (asRecord(after.spec).paused === true) return refusePaused(target);
   // The strategy may be among the reverted fields.
   const { updateStrategy } = asRecord(after.spec);
@@ -200,8 +178,15 @@ export function draftConfigMap(
   const { target } = context;
   const refuse = (reason: string) =>
     fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: edit it yourself` };
+  const replacement = planReplacement(object, after);
+  if ('refused' in replacement) return replacement;
   const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
-  const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
+  const patch = {
+    verb: 'patch',
+    object: stored,
+    changes: diffFields([], stored, storedAfter),
+    ...replacement,
+  } as const;
   // A patch that adds or removes a key tests all the others.
   const testsAllKeys = patch.changes.some((change) => change.before === undefined || change.after === undefined);
   const content = JSON.stringify([patch.changes, patch.changes, patch.changes, testsAllKeys && stored.data]);

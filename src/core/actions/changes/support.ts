@@ -1,4 +1,6 @@
+import { formatKind } from '../../../contracts/common/resource.ts';
 import type { Deployment, Kind } from '../../../contracts/kubernetes/core.ts';
+import { type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { draftRestarts, type Restarts } from '../consumers.ts';
@@ -47,9 +49,11 @@ export function restartConsumers(
   return { writes, solution: sentences.join(' ') };
 }
 
-/** Says why a user makes a write to a kind that no permission group covers. */
-export const explainUngranted = (kind: string, verb: 'change' | 'recreate'): string =>
-  `it is never permitted to ${verb} objects of the kind ${kind}`;
+/** Leaves a write to a user if no grant can cover it. Only an action group covers a cluster-scoped kind. */
+export const leaveUngrantable = ({ kind, metadata }: KubeObject, groups: GroupsByKind): Pick<Write, 'byUser'> =>
+  metadata.namespace === undefined && !Object.hasOwn(groups, kind)
+    ? { byUser: { reason: `${formatKind(kind)} is cluster-scoped, and a kind can be granted only in namespaces` } }
+    : {};
 
 /** Why a change cannot be undone exactly. Unlike after any other refusal, the rest of its release can still be undone. */
 export interface Omission extends ActionRefusal {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -77,9 +78,9 @@ export function readEditableTarget<T extends KubeObject>(
   const [object] = createListParser(schema)([found.object]).valid;
   if (object === undefined) return { refused: `${label} is malformed` };
   const owner = object.metadata.ownerReferences?.find(({ kind, controller }) => controller && !isBuiltInKind(kind));
-  if (owner !== undefined && target.kind !== 'Node')
-    return { refused: `${label} is controlled by ${owner.kind} ${owner.name}: make the change there` };
-  return { object };
+  if (owner === undefined || target.kind === 'Node') return { object };
+  const ownerKind = nameKindOf({ apiVersion: String(owner.apiVersion), kind: owner.kind });
+  return { refused: `${label} is controlled by ${ownerKind} ${owner.name}: make the change there` };
 }
 
 /** Returns a parsed object, or undefined if it is absent, malformed or was not collected. */

@@ -3,6 +3,7 @@
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
 import { getField } from '../../evidence/changes/revert.ts';
@@ -33,34 +34,49 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { getCause } from '../causes/registry.ts';
 import type { Difference } from './differences.ts';
-import { breaksAddress, type Dependent, usesField, weighExposure } from './exposure.ts';
+import { breaksAddress, type Dependent, isChangeOf, usesField, weighExposure } from './exposure.ts';
 import { type FieldContext, hasGrown, weighField } from './field-weight.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './grouping.ts';
+import { findOwnerChange, selectOwnerFields } from './owner-changes.ts';
 import type { FieldEffect, ReleasedChange } from './release.ts';
 import { reportRelease } from './report.ts';
 import { canActLate, compareWithOnset, findLoading, findLoadTime, routingKinds } from './timing.ts';
 
 /** Lists the recent changes that can affect an object. */
 export function listClusterChanges(cluster: ClusterState, dependent: Dependent): ReleasedChange[] {
-  return listReleases(cluster, dependent.resource.namespace).flatMap((release) =>
-    release.flatMap((difference) => {
-      const exposure = weighExposure(cluster, difference, dependent);
-      return exposure === 0 ? [] : { ...toReleasedChange(cluster, release, difference, dependent), exposure };
-    }),
-  );
+  const releases = listReleases(cluster, dependent.resource.namespace);
+  const changes = releases.flatMap((release) => release.map((difference) => ({ release, difference })));
+  const weighed = changes.flatMap((change) => {
+    const exposure = weighExposure(cluster, change.difference, dependent);
+    if (exposure === 0) return [];
+    return { ...change, exposure, origin: findOwnerChange(changes, change.difference) ?? change };
+  });
+  // What an operator has rolled out says more about the effect of a change to its resource than that change does.
+  const rolledOut = weighed
+    .filter(({ difference, origin }) => origin.difference !== difference)
+    .filter(({ difference }) => difference.fields.some(({ path }) => !path.includes('metadata')))
+    .map(({ origin }) => origin.difference);
+  return weighed
+    .filter(({ difference }) => !rolledOut.includes(difference))
+    .map(({ difference, origin, exposure }) => ({
+      ...toReleasedChange(cluster, difference, origin, dependent),
+      exposure,
+    }));
 }
 
+/** @param origin - What someone changed, and what a plan undoes. That is `difference`, unless an operator made it. */
 function toReleasedChange(
   cluster: ClusterState,
-  release: Release,
   difference: Difference,
+  origin: { release: Release; difference: Difference },
   dependent: Dependent,
 ): Omit<ReleasedChange, 'exposure'> {
-  const { target, type, at, notBefore, by, isRevert } = difference;
+  const { target, type, at, notBefore } = difference;
+  const { by, isRevert } = origin.difference;
   const { resource, workload } = dependent;
   return {
-    release,
-    object: target,
+    release: origin.release,
+    object: !isKnownKind(target.kind) && isChangeOf(dependent, difference) ? resource : target,
     at,
     notBefore,
     by,
@@ -73,7 +89,11 @@ function toReleasedChange(
     loadedAt: workload && findLoadTime(difference, workload),
     findLoading: (onset) => findLoading(difference, workload, onset),
     compareWithOnset: (workedUntil) => compareWithOnset(cluster, difference, workload, workedUntil),
-    report: (verdict) => reportRelease(cluster, { ...verdict, release, difference, resource, workload }),
+    report(verdict) {
+      const isOwn = origin.difference === difference;
+      const fields = isOwn ? verdict.fields : selectOwnerFields(origin.difference, verdict.fields);
+      return reportRelease(cluster, { ...verdict, ...origin, fields, resource, workload });
+    },
   };
 }
 

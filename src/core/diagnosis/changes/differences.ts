@@ -2,7 +2,7 @@ import canonicalize from 'canonicalize';
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
 import { isOwnManager } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { AnyKind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getRevisions, getTemplatePath } from '../../actions/workloads/workload.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
@@ -172,7 +172,7 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
   return compared.flatMap((change): Difference[] => {
     const { type = 'updated', diff = [], at, notBefore, by, revision, commit, wasHealthy, manifest } = change;
     const target = toTarget({ namespace: undefined, ...change.object });
-    const kind = Kind.safeParse(target.kind).data;
+    const kind = AnyKind.safeParse(target.kind).data;
     const found = kind && cluster.get({ ...target, kind });
     const last = latest.get(toTargetKey(target));
     const exists = found === undefined || found.is === 'unknown' ? last?.type !== 'deleted' : found.is === 'found';

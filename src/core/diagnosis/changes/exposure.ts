@@ -1,6 +1,7 @@
 // How much the failure of a Kubernetes object can be due to a changed object.
 
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { getShortKind, isKnownKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
@@ -10,6 +11,7 @@ import { listWorkloadSummaries, matchesServiceSelector } from '../../evidence/cl
 import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
 import { matchesLabelSelector } from '../../evidence/cluster/workloads/label-selector.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
+import { isOperatedBy } from '../../evidence/cluster/workloads/operated-workloads.ts';
 import type { Stage, StagedWorkload } from '../../evidence/cluster/workloads/stages.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
@@ -33,13 +35,24 @@ export interface Dependent {
   errors: string;
 }
 
+/** Whether a change is one of the object itself. A finding names a custom resource without its API group. */
+export function isChangeOf({ resource, object }: Dependent, { target }: Difference): boolean {
+  if (toTargetKey(target) === toTargetKey(resource)) return true;
+  const isSameKind = object ? nameKindOf(object) === target.kind : !isKnownKind(resource.kind);
+  return isSameKind && toTargetKey({ ...target, kind: getShortKind(target.kind) }) === toTargetKey(resource);
+}
+
+const getServiceName = ({ metadata }: KubeObject) => metadata.labels?.['kubernetes.io/service-name'];
+
 /** Returns a weight from 0 to 1 for how much an object can depend on a changed one. */
 export function weighExposure(cluster: ClusterState, difference: Difference, dependent: Dependent): number {
   const { resource, object, workload, errors } = dependent;
   const { target, type } = difference;
-  if (toTargetKey(target) === toTargetKey(resource)) return type === 'created' ? 0 : 1;
+  if (isChangeOf(dependent, difference) || (object && isOperatedBy(object, target))) return type === 'created' ? 0 : 1;
   if (target.namespace !== undefined && target.namespace !== resource.namespace) return 0;
   const versions = listVersions(difference);
+  if (target.kind === 'EndpointSlice')
+    return resource.kind === 'Service' && versions.some((slice) => getServiceName(slice) === resource.name) ? 1 : 0;
   if (object?.kind === 'Service') return isFormerBackend(object, difference, versions) ? 1 : 0;
   if (workload === undefined) return 0;
   const { view, stages } = workload;
@@ -87,7 +100,7 @@ export function weighExposure(cluster: ClusterState, difference: Difference, dep
   if (admissionKinds.test(target.kind)) return isAt('creation') ? 1 : type !== 'deleted' && isAt('crash') ? 0.1 : 0;
   if (accessKinds.test(target.kind) && type !== 'created')
     return /forbidden|\b403\b/.test(errors) ? 1 : target.namespace && spec.serviceAccountName ? 0.3 : 0;
-  // A custom resource, which only the errors can link to the failure.
+  // A custom resource that does not own the workload, which only the errors can link to the failure.
   return !target.kind.match(/^(?:Service|Ingress|HTTPRoute|PodDisruptionBudget|\w+Set|Deployment|\w*Job)$/) &&
     errors.includes(target.name.toLowerCase())
     ? 0.3

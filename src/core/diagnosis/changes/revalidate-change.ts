@@ -1,5 +1,5 @@
 import { formatResource } from '../../../contracts/common/resource.ts';
-import { Kind } from '../../../contracts/kubernetes/core.ts';
+import { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { Precondition, Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { isInEffect } from '../../evidence/changes/revert.ts';
@@ -13,7 +13,7 @@ export function revalidateChange({ object: target, facts }: Precondition, cluste
   const { fields = [], isDeleted, failing = [] } = ChangeFacts.parse(facts);
   if (failing.length > 0 && failing.every((workload) => hasRecovered(cluster, workload)))
     return { is: 'gone', state: 'healthy', message: `${failing.map(formatResource).join(', ')} recovered` } as const;
-  const kind = Kind.safeParse(target.kind).data;
+  const kind = AnyKind.safeParse(target.kind).data;
   const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
   // The write itself tests each field, and a creation fails if the object exists.
   if (found === undefined || found.is === 'unknown') return { is: 'valid' } as const;

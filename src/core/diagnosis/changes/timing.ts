@@ -15,7 +15,7 @@ import { listUses } from './exposure.ts';
 import type { Loading } from './release.ts';
 
 /** The kinds that decide whether a request reaches a pod. */
-export const routingKinds: readonly string[] = ['Service', 'Ingress', 'HTTPRoute', 'NetworkPolicy'];
+export const routingKinds: readonly string[] = ['Service', 'EndpointSlice', 'Ingress', 'HTTPRoute', 'NetworkPolicy'];
 
 /** Clocks differ, and Kubernetes rounds times down to a second. */
 const clockSeconds = 3;

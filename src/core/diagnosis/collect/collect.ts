@@ -1,4 +1,5 @@
 import type { Change } from '../../../contracts/changes/change.ts';
+import { listChangedOtherKinds } from '../../../contracts/changes/history.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import {
   type ClusterStateRecord,
@@ -135,6 +136,10 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
       priority: largestFirst,
     },
   );
+  // No list above has these objects, and the revert of a change starts from the present state.
+  const recorded = results.flatMap(({ result }) => (result.is === 'changes' ? result.items : []));
+  const lookups = listChangedOtherKinds(recorded).map((ref): EvidenceQuery => ({ verb: 'get', ...ref }));
+  results.push(...(await runQueries({ ...options, redactor }, lookups, {})));
   const reads = mergeChanges([...results, ...getUnlistedNamespaceGaps(options, kinds)], changes, namespace);
   const at = (options.useClusterClock ? options.cluster.toClusterTime?.(options.at) : undefined) ?? options.at;
   let skipped: KubeObject[] = [];

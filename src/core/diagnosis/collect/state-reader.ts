@@ -234,6 +234,8 @@ async function limitToScope(
   // A source's changes are slow to read, and rate-limited on AWS.
   if (query.verb === 'signals' && query.of === 'changes') return undefined;
   if (query.verb === 'logs') return query;
+  // A check names an object of another kind without a namespace only if that kind is cluster-scoped.
+  if (query.verb === 'list' && !isKnownKind(query.kind) && query.namespace === undefined) return query;
   if (
     scope.namespace === undefined ||
     (query.verb === 'list' && isKnownKind(query.kind) && !kinds[query.kind].namespaced)

@@ -6,7 +6,18 @@ import { asRecord } from '../state/parse.ts';
 import { diffLines } from './lines.ts';
 
 /** The fields that identify list elements, most specific first. Source: the patch merge keys of the Kubernetes API. */
-const elementKeys = ['mountPath', 'name', 'containerPort', 'port', 'host', 'path', 'key', 'ip', 'topologyKey', 'type'];
+export const elementKeys = [
+  'mountPath',
+  'name',
+  'containerPort',
+  'port',
+  'host',
+  'path',
+  'key',
+  'ip',
+  'topologyKey',
+  'type',
+];
 /** Deeper values are compared as a whole. */
 const maxDepth = 24;
 

@@ -1,4 +1,5 @@
 import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
+import { nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import { type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 
 /**
@@ -10,6 +11,8 @@ export interface ResourceManager {
   reverts: boolean;
   /** Whether it deploys from Git, so that a fix can be made there. */
   isGitOps?: true;
+  /** Set for an operator: the kind and name of the custom resource that it makes the object from. */
+  owner?: { kind: string; name: string };
   /** The object that names the source. */
   definedBy?: { kind: 'Application' | 'Kustomization' | 'HelmRelease'; namespace: string | undefined; name: string };
 }
@@ -32,7 +35,11 @@ export function findResourceManager(object: KubeObject): ResourceManager | undef
     references.find((reference) => !Object.hasOwn(kinds, reference.kind));
   // A StatefulSet can own its PVCs, but never updates them.
   const ownsOnly = object.kind === 'PersistentVolumeClaim' && controller?.kind === 'StatefulSet';
-  if (controller !== undefined && !ownsOnly) return { name: `${controller.kind} ${controller.name}`, reverts: true };
+  if (controller !== undefined && !ownsOnly) {
+    const { apiVersion, kind, name } = controller;
+    const ownerKind = typeof apiVersion === 'string' ? nameKindOf({ apiVersion, kind }) : kind;
+    return { name: `${kind} ${name}`, reverts: true, ...(ownerKind !== kind && { owner: { kind: ownerKind, name } }) };
+  }
   // Operators copy GitOps labels to the objects that they create, so owners are checked first.
   const gitOps = findGitOpsTool(object);
   if (gitOps !== undefined) return { ...gitOps, reverts: true, isGitOps: true };
@@ -41,6 +48,10 @@ export function findResourceManager(object: KubeObject): ResourceManager | undef
     return { name: `Helm${helm === undefined ? '' : ` (release ${helm})`}`, reverts: false };
   return undefined;
 }
+
+/** Says where to make a change that a manager would revert, as an instruction. */
+export const describeSourceOfChange = ({ owner }: ResourceManager): string =>
+  owner ? `make it in ${owner.kind} ${owner.name}` : 'make it at the source';
 
 /** The labels and annotations that replicators put on their copies. */
 const replicators: [key: string, name: string][] = [

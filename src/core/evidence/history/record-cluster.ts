@@ -18,8 +18,9 @@ import {
   isOverdue,
   nameSubject,
 } from './list-changes.ts';
+import { findReadableTypes, maxOtherTypes } from './readable-types.ts';
 import { assertTimeLeft, type ObjectGroup, type ReadContext, recordObjects } from './record-objects.ts';
-import { isListedInFull, listRecordedTypes, type RecordedType } from './recorded-types.ts';
+import { builtInTypes, isListedInFull, type RecordedType } from './recorded-types.ts';
 import { describeReadError } from './unreadable.ts';
 
 /** The ports that recording needs, besides a client for the cluster. */
@@ -205,21 +206,23 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
   const fail = (kind: string, namespace: string | undefined) => (error: unknown) => {
     errors.push(error);
     const failure = { kind, ...(namespace && { namespace }), reason: toReason(error) };
-    // Custom resources of two API groups can have the same kind.
     if (!failures.some((other) => covers(other, failure))) failures.push(failure);
     return undefined;
   };
-  const custom = await client
-    .findResourceTypes?.(settings.customResources)
-    .catch(fail(customResourcesLabel, undefined));
-  const lists = listRecordedTypes(custom ?? []).flatMap((type) =>
-    listTargets(type, request).map((namespace) => ({ type, namespace })),
+  const scope = request.only?.filter((namespace) => namespace !== '') ?? request.namespaces;
+  const others = await findReadableTypes(client, context, { scope, intervalSeconds: settings.intervalSeconds }).catch(
+    fail(customResourcesLabel, undefined),
+  );
+  if (others?.isCut)
+    failures.push({ kind: customResourcesLabel, reason: `the reader may list more than ${maxOtherTypes} such kinds` });
+  const lists = [...builtInTypes.map((type) => ({ type, namespaces: undefined })), ...(others?.items ?? [])].flatMap(
+    ({ type, namespaces }) => (namespaces ?? listTargets(type, request)).map((namespace) => ({ type, namespace })),
   );
   const unsettled: ObjectRef[] = [];
   const record = async (group: Omit<ObjectGroup, 'notBefore'>) => {
     const { type, namespace } = group;
-    const notBefore = findLastRead(recording, { kind: type.label, namespace }) ?? startedAt;
-    const entries = await recordObjects(context, { ...group, notBefore }).catch(fail(type.label, namespace));
+    const notBefore = findLastRead(recording, { kind: type.id, namespace }) ?? startedAt;
+    const entries = await recordObjects(context, { ...group, notBefore }).catch(fail(type.id, namespace));
     const kind = kindsWithHealth.find((name) => name === type.id);
     for (const { name, health = 'healthy' } of entries ?? [])
       if (kind !== undefined && health !== 'healthy') unsettled.push({ kind, namespace, name });
@@ -227,7 +230,7 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
   const results = await pMap(
     lists,
     async ({ type, namespace }) => {
-      const groups = await listGroups(context, type, namespace).catch(fail(type.label, namespace));
+      const groups = await listGroups(context, type, namespace).catch(fail(type.id, namespace));
       return groups && pMap(groups, record, { concurrency: 2 });
     },
     { concurrency },

@@ -98,7 +98,7 @@ export async function recordObjects(context: ReadContext, group: ObjectGroup): P
   const gone = [...entries.keys()].filter((name) => !isTracked(type, listed.get(name)));
   if (moved.length + gone.length === 0) return [...entries.values()];
   if (tracked.reduce((bytes, { metadata }) => bytes + metadata.name.length + entryBytes, 0) > maxVersionsBytes)
-    throw new MendgateError('TooLarge', `too many objects of kind ${type.label}`, 'Delete those that are not used.');
+    throw new MendgateError('TooLarge', `too many objects of kind ${type.id}`, 'Delete those that are not used.');
 
   const notBefore = extendForPause(group.notBefore, stored?.value.changes, maxHourlyChanges.group);
   const fetchObject = createFetcher(context, group, moved.length);
@@ -204,7 +204,7 @@ async function prepareUpdate(
   if (type.id === 'Job') return { name, entry, writes: [], weight: 0 };
   const stored = await loadBaseline(context, namespace, type.id, name);
   if (!isRecorded(type, live)) return { name, entry, writes: stored ? [deleteItem(stored)] : [], weight: 0 };
-  const baseline = createBaseline(live, context.redaction);
+  const baseline = createBaseline({ ...live, kind: type.id }, context.redaction);
   const key = keys.baseline(context.tenant, context.cluster, namespace, type.id, name);
   const isSame = JSON.stringify(stored?.value) === JSON.stringify(baseline);
   const found = stored
@@ -248,7 +248,7 @@ async function prepareRemoval(
 }
 
 const toObjectRef = ({ type, namespace, name }: Subject): Change['object'] => ({
-  kind: type.label,
+  kind: type.id,
   ...(type.namespaced && { namespace }),
   name,
 });
@@ -308,7 +308,7 @@ function storeChanges(context: ReadContext, subject: Subject, changes: readonly 
 
 type GapSubject = Pick<Subject, 'type' | 'namespace'> & { name?: string };
 const toGapSubject = ({ type, namespace, name }: GapSubject): Pick<HistoryGap, 'kind' | 'namespace' | 'name'> => ({
-  kind: type.label,
+  kind: type.id,
   ...(namespace !== '' && { namespace }),
   ...(name !== undefined && { name }),
 });

@@ -1,43 +1,54 @@
-import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
+import { isKnownKind, nameKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { type AnyKind, type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { ResourceType } from '../../platform/ports/cluster.ts';
 import { sha256Hex } from '../../platform/store/hash.ts';
 import { getDesiredState } from '../changes/desired-state.ts';
+import { getController } from '../cluster/workloads/ownership.ts';
 import { asRecord } from '../state/parse.ts';
 import { kindsWithHealth } from './health.ts';
 
 /** A type of object whose changes are recorded. */
 export interface RecordedType extends ResourceType {
-  /** Unique in a cluster. */
-  id: string;
-  /** The kind in changes and gaps. It includes the group if a built-in kind has the same name. */
-  label: string;
+  /** The name of its kind. */
+  id: AnyKind;
 }
 
 const recordedKinds: readonly Kind[] = [
   ...kindsWithHealth,
-  ...(['CronJob', 'Service', 'ConfigMap', 'ServiceAccount', 'Ingress', 'Gateway', 'HTTPRoute'] as const),
+  ...([
+    'CronJob',
+    'Service',
+    'EndpointSlice',
+    'ConfigMap',
+    'ServiceAccount',
+    'Ingress',
+    'Gateway',
+    'HTTPRoute',
+  ] as const),
   ...(['NetworkPolicy', 'PodDisruptionBudget', 'HorizontalPodAutoscaler', 'ResourceQuota', 'LimitRange'] as const),
   ...(['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'] as const),
   ...(['Namespace', 'Node', 'IngressClass', 'StorageClass', 'PriorityClass'] as const),
   ...(['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'] as const),
 ];
-const builtInTypes: readonly ResourceType[] = recordedKinds.map((kind) => ({ kind, ...kinds[kind] }));
 
-/** Lists the built-in types, followed by the given custom resources. */
-export function listRecordedTypes(custom: readonly ResourceType[]): RecordedType[] {
-  const isBuiltIn = ({ group, plural }: ResourceType) =>
-    builtInTypes.some((type) => type.group === group && type.plural === plural);
-  return [
-    ...builtInTypes.map((type) => ({ ...type, id: type.kind, label: type.kind })),
-    ...custom
-      .filter((type) => !isBuiltIn(type))
-      .map((type) => {
-        const id = `${type.kind}.${type.group}`;
-        const isAmbiguous = Object.hasOwn(kinds, type.kind);
-        return { ...type, id, label: isAmbiguous ? id : type.kind };
-      }),
-  ];
-}
+/** The types that are recorded in every cluster. */
+export const builtInTypes: readonly RecordedType[] = recordedKinds.map((kind) => ({ kind, ...kinds[kind], id: kind }));
+
+/** Kubernetes itself writes these kinds without an owner reference, or they are secret or very large. */
+const unrecordedKinds: ReadonlySet<string> = new Set([
+  ...['Secret.core', 'Endpoints.core', 'ComponentStatus.core', 'Event.events.k8s.io', 'IPAddress.networking.k8s.io'],
+  ...['CSINode.storage.k8s.io', 'CSIStorageCapacity.storage.k8s.io', 'VolumeAttachment.storage.k8s.io'],
+  ...['CertificateSigningRequest.certificates.k8s.io', 'CustomResourceDefinition.apiextensions.k8s.io'],
+  // What these deploy is recorded, with its commit.
+  ...Object.entries(gitOpsKinds).map(([kind, { group }]) => nameKind({ kind, group })),
+]);
+
+/** Selects the types that are recorded besides the {@link builtInTypes}, from those that the reader may list. */
+export const selectOtherTypes = (readable: readonly ResourceType[]): RecordedType[] =>
+  readable
+    .map((type) => ({ ...type, id: nameKind(type) }))
+    .filter(({ id }) => !isKnownKind(id) && !unrecordedKinds.has(id));
 
 /** These small objects have no generation and their status changes all the time, so metadata does not show an edit. */
 export const isListedInFull = ({ id }: RecordedType): boolean =>
@@ -67,6 +78,9 @@ const maxNameLength = 253;
 export function isRecorded({ id }: RecordedType, { metadata }: KubeObject): boolean {
   if (id === 'Job' || metadata.name.length > maxNameLength) return false;
   if (id !== 'Node' && metadata.ownerReferences?.some(({ controller }) => controller)) return false;
+  if (!isKnownKind(id)) return getController({ metadata }) === undefined;
+  // The API server lists its own addresses here.
+  if (id === 'EndpointSlice') return metadata.namespace !== 'default' || metadata.name !== 'kubernetes';
   const isLock = leaderAnnotation in asRecord(metadata.annotations);
   return id !== 'ConfigMap' || !(isLock || generatedConfigMaps.test(metadata.name));
 }

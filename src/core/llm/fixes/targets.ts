@@ -21,6 +21,7 @@ import { listRelatedWorkloads } from '../../diagnosis/collect/related-workloads.
 import { findAwsView, isKnownOnlyFromLog } from '../../evidence/aws/view.ts';
 import { listSelectedWorkloads, listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
 import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
+import { listOperatedWorkloads } from '../../evidence/cluster/workloads/operated-workloads.ts';
 import { findStages } from '../../evidence/cluster/workloads/stages.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
@@ -116,7 +117,7 @@ export function checkTarget(target: Target, subject: InvestigationSubject): stri
   return isInScope ? undefined : `${label} is outside the scope of the incident`;
 }
 
-/** Lists the workloads that an object is, serves or configures. */
+/** Lists the workloads that an object is, owns, serves or configures. */
 function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
   const object = findObject(cluster, target);
   const [service] = parseServices(target.kind === 'Service' && object ? [object] : []).valid;
@@ -126,7 +127,7 @@ function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
       ? listReferences(template.spec, target.name).length > 0
       : object.metadata.name === target.name && (object.kind === target.kind || (service && selected.length === 0)),
   );
-  return [...selected, ...users].map((user) => user.object);
+  return [...[...selected, ...users].map((user) => user.object), ...listOperatedWorkloads(cluster, target)];
 }
 
 /**

@@ -2,6 +2,7 @@ import { shortenRevision } from '../../../contracts/changes/commits.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { Assignment, PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
+import { toApiObject } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
@@ -153,8 +154,10 @@ async function openSources(
   const locate = memoize(async (step: GitStep) => {
     const stored = createsObject(step) ? [] : step.changes;
     if (stored.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
-    const live = getManifest(step) ?? (await cluster.get(step.ref));
-    if (live === undefined) throw cannotEdit(`${formatObjects(step)} no longer exists`);
+    const object = getManifest(step) ?? (await cluster.get(step.ref));
+    if (object === undefined) throw cannotEdit(`${formatObjects(step)} no longer exists`);
+    // Sources and their renderings have the kind without its group.
+    const live = toApiObject(object);
     const changes = restoreSourceCredentials({ object: step.ref, changes: stored }, [live]);
     if (changes.some(({ after = null }) => hasPlaceholder(after)))
       throw cannotEdit(`a credential in ${formatObjects(step)} cannot be read`);
@@ -213,7 +216,7 @@ async function searchWithinLimits(
 }
 
 const getManifest = ({ equivalent }: GitStep): KubeObject | undefined =>
-  equivalent.type === 'kubernetes.create' ? (equivalent.manifest as KubeObject) : undefined;
+  equivalent.type === 'kubernetes.create' ? toApiObject(equivalent.manifest as KubeObject) : undefined;
 
 /**
  * Adds the other effects of an edit to the plan, with what the check says about them. The planned fields have already

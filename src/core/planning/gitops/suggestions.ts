@@ -3,6 +3,7 @@ import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Assignment, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
+import { getShortKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { GitStep } from '../../../contracts/remediation/step.ts';
 import { maskJson } from '../../platform/common/masking.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -52,9 +53,11 @@ export function buildEditQuestion(
   { ref, changes }: GitStep,
   about: Pick<EditQuestion, 'step' | 'problem'>,
 ): EditQuestion {
-  const words = [ref.name, ref.kind, ...changes.flatMap(({ path, before }) => [path.at(-1), before])].filter(
-    (word) => typeof word === 'string',
-  );
+  const words = [
+    ref.name,
+    getShortKind(ref.kind),
+    ...changes.flatMap(({ path, before }) => [path.at(-1), before]),
+  ].filter((word) => typeof word === 'string');
   const ranked = inputs
     .filter((path) => /\.(?:ya?ml|tpl)$/.test(path))
     .slice(0, maxFilesRead)

@@ -115,7 +115,9 @@ export interface Cluster {
   ): Promise<KubeObject[]>;
   /** Lists the types that `listObjects` can list, in their preferred versions. Subresources are left out. */
   listResourceTypes?(): Promise<ResourceType[]>;
-  /** Looks up custom resources by `PLURAL.GROUP`, in their preferred versions. Those not installed are left out. */
+  /** Lists what RBAC lets this identity list in a namespace, or else everywhere, as `PLURAL.GROUP`. Either part can be `*`. */
+  listReadableResources?(namespace: string | undefined): Promise<string[]>;
+  /** Looks up types by such names, each in its best version. Those that are not installed or not served are left out. */
   findResourceTypes?(names: readonly string[]): Promise<ResourceType[]>;
   /** Returns the recent recorded changes of a namespace and the cluster-scoped kinds. */
   readHistory?(namespace: string | undefined): Promise<RecordedHistory>;

@@ -107,11 +107,11 @@ describe('with a running server', () => {
     writeFileSync(saved, (await runLocal('config', 'get', 'history')).stdout);
     const readHistory = async () => JSON.parse((await runLocal('config', 'get', 'history')).stdout);
     const { document } = await readHistory();
-    await runLocal('config', 'set', 'history', 'detection.forSeconds=240', 'customResources.0=widgets.example.com');
+    await runLocal('config', 'set', 'history', 'detection.forSeconds=240', 'retentionDays=7');
     expect((await readHistory()).document).toEqual({
       ...document,
       detection: { ...document.detection, forSeconds: 240 },
-      customResources: document.customResources.with(0, 'widgets.example.com'),
+      retentionDays: 7,
     });
     expect((await runLocal('config', 'set', 'history', saved)).stderr).toMatch(/the server has version 1/);
     writeFileSync(saved, JSON.stringify({ name: 'history', document }));

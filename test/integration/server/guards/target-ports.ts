@@ -15,6 +15,7 @@ export const targetPorts = {
       'listCustomResources',
       'listObjects',
       'listResourceTypes',
+      'listReadableResources',
       'findResourceTypes',
       'readHistory',
       'findGitOpsObjects',

@@ -9,7 +9,11 @@ import {
   findVerticalAutoscaler,
   verticalAutoscalerAdvice,
 } from '../../../evidence/cluster/pods/vertical-autoscaler.ts';
-import { findProbableManager, findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
+import {
+  describeSourceOfChange,
+  findProbableManager,
+  findResourceManager,
+} from '../../../evidence/cluster/resource-manager.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { findAutoscaler } from '../../workloads/rollouts.ts';
@@ -43,7 +47,7 @@ const operator: SafetyRule = {
         );
       if (!manager?.reverts || manager.isGitOps) return [];
       return refuse(
-        `${formatResource(toTarget(object))} is managed by ${manager.name}, which would revert the change: make it at the source`,
+        `${formatResource(toTarget(object))} is managed by ${manager.name}, which would revert the change: ${describeSourceOfChange(manager)}`,
       );
     });
   },

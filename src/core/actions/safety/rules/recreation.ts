@@ -1,13 +1,17 @@
 // Deleted workloads that do harm when they are created again, because the cluster has changed since.
+
+import { formatResource } from '../../../../contracts/common/resource.ts';
 import { type Deployment, LabelSelector } from '../../../../contracts/kubernetes/core.ts';
+import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
 import { findOtherOwner, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
+import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { listItems } from '../../workloads/workload.ts';
 import { listRecreatedWorkloads, type PlanEffect } from '../effect.ts';
-import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirmDanger, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 import { listMissing } from './replacement.ts';
 
 function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment): Objection[] {
@@ -46,8 +50,17 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
   return startsEmpty ? warn(`${name} has no PVC, so it may start without its data`) : shared;
 }
 
-/** Objects to recreating a workload that lacks what it had, or that has a successor. */
+function checkReplaced({ ref, isReplacement }: PatchStep): Objection[] {
+  if (!isReplacement) return [];
+  const loss = isWorkloadKind(ref.kind) ? 'all its pods stop at once' : 'it is missing for a moment';
+  return confirmDanger(`this deletes ${formatResource(ref)} and creates it again, so ${loss}`);
+}
+
+/** Objects to recreating a workload that lacks what it had, or that has a successor, and to replacing any object. */
 export const recreation: SafetyRule = {
   id: 'recreation',
-  check: (effect) => listRecreatedWorkloads(effect).flatMap((workload) => checkRecreated(effect, workload)),
+  check: (effect) => [
+    ...listRecreatedWorkloads(effect).flatMap((workload) => checkRecreated(effect, workload)),
+    ...listPatches(effect.plan).flatMap(checkReplaced),
+  ],
 };

@@ -15,8 +15,9 @@ export const workloadKinds = [
 /** Whether this is one of the Kubernetes kinds that Mendgate analyzes directly. An Argo Rollout is analyzed from its pods. */
 export const isBuiltInKind = (kind: string): kind is Exclude<Kind, 'Rollout'> =>
   kind !== 'Rollout' && Object.hasOwn(kinds, kind);
-/** Whether a candidate of this kind runs pods. Custom kinds become candidates only if they do. */
-export const isWorkloadKind = (kind: string): boolean => workloadKindSet.has(kind) || !isBuiltInKind(kind);
+/** Whether a candidate of this kind runs pods. A custom kind without its API group has been inferred from its pods. */
+export const isWorkloadKind = (kind: string): boolean =>
+  workloadKindSet.has(kind) || (!isBuiltInKind(kind) && !kind.includes('.'));
 const workloadKindSet: ReadonlySet<string> = new Set(workloadKinds);
 /** Workloads whose pods are expected to run indefinitely. */
 export const longRunningKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const satisfies readonly Kind[];

@@ -1,5 +1,6 @@
 import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
+import { formatKind } from '../../../../contracts/common/resource.ts';
 import type { KubeObject, ObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
@@ -42,7 +43,7 @@ export async function readObject(
 export const listEarlierSteps = ({ proposal, index }: DryRunContext): PlanStep[] => proposal.plan.steps.slice(0, index);
 
 /** Formats an object for messages, such as `Deployment cart`. */
-export const formatName = ({ kind, name }: Resource): string => `${kind} ${name}`;
+export const formatName = ({ kind, name }: Resource): string => `${formatKind(kind)} ${name}`;
 
 /** Whether two references name the same Kubernetes object. */
 export const isSameObject = (a: Resource, b: Resource): boolean =>

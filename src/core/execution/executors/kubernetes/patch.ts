@@ -1,6 +1,7 @@
 import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
@@ -8,6 +9,7 @@ import { restoreCredentials } from '../../../actions/credentials.ts';
 import {
   canRollBack,
   changesPodTemplate,
+  followReplacement,
   guardRollback,
   isPatchApplied,
   passesPatchTests,
@@ -77,6 +79,7 @@ async function dryRunPatch(stored: PatchStep, context: DryRunContext): Promise<S
     ...(hasRollback(step) && { rollback: validateRollback(step, before, after) }),
     warnings,
   };
+  if (!isKnownKind(step.ref.kind)) return { ...result, limitations: ['what its controller does with the change'] };
   if (!changesPodTemplate(step)) return result;
   if (earlierSteps.some(({ ref }) => admissionKinds.includes(ref.kind)))
     return {
@@ -117,8 +120,11 @@ async function checkPreviousTemplate(
 async function observePatch(stored: PatchStep, context: ObserveContext): Promise<StepState> {
   const name = formatName(stored.ref);
   const live = await readObject(context, stored.ref);
-  if (live?.metadata.uid !== stored.uid) return { is: 'stale', message: `${name} was deleted or replaced` };
-  const step = restoreCredentials(stored, live);
+  // It is absent between its deletion and its creation.
+  if (live === undefined && stored.isReplacement) return { is: 'waiting' };
+  const step = live && restoreCredentials(followReplacement(stored, live), live);
+  if (step === undefined || live?.metadata.uid !== step.uid)
+    return { is: 'stale', message: `${name} was deleted or replaced` };
   if (isPatchApplied(live, step, context.direction)) return { is: 'applied' };
   const canRun = context.direction === 'forward' ? passesPatchTests(live, step.patch) : canRollBack(live, step);
   return canRun ? { is: 'waiting' } : { is: 'stale', message: `${name} was edited in another way` };

@@ -15,7 +15,7 @@ import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/diff.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { editObject, findTarget } from '../../../actions/edit.ts';
-import { applyChanges, canRollBack, isPatchApplied } from '../../../actions/patch.ts';
+import { applyChanges, canRollBack, followReplacement, isPatchApplied } from '../../../actions/patch.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
@@ -143,11 +143,14 @@ function buildUndoWrites(
     }
     const object = patched.get(name) ?? redactConfigMap(found.object);
     const changes =
-      planned.type === 'git.change' ? listCommitReversals(object, step, planned) : listPatchReversals(object, step);
+      planned.type === 'git.change'
+        ? listCommitReversals(object, step, planned)
+        : listPatchReversals(object, followReplacement(step, object));
     if (changes === 'edited') return refuseEdited(name);
     if (changes.length === 0) continue;
     patched.set(name, applyChanges(object, changes));
-    writes.push({ verb: 'patch', object, changes, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
+    const { isReplacement, rollBackLast, rollBackPods } = step;
+    writes.push({ verb: 'patch', object, changes, isReplacement, rollBackLast, rollBackPods });
   }
   return writes;
 }

@@ -1,7 +1,8 @@
 // Measures whether the findings of a plan are still there.
+
 import { includesRevert } from '../../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../../contracts/common/resource.ts';
-import { Kind } from '../../../../../contracts/kubernetes/core.ts';
+import { AnyKind } from '../../../../../contracts/kubernetes/core.ts';
 import { getOrigin, type Plan, type Target } from '../../../../../contracts/remediation/plan.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
@@ -141,7 +142,7 @@ function checkLlmFix(target: Target, { proposal: { plan }, clusterState }: Subje
 
 /** Looks up an object of any kind. */
 export function findObject(clusterState: ClusterState, target: Target): ReturnType<ClusterState['get']> {
-  const kind = Kind.safeParse(target.kind).data;
+  const kind = AnyKind.safeParse(target.kind).data;
   if (kind === undefined) return getCustomWorkload(clusterState, target);
   return clusterState.get({ kind, namespace: target.namespace, name: target.name });
 }

@@ -1,21 +1,28 @@
 import * as z from 'zod';
+import { formatKind } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
+import { isKnownKind } from '../../../../../contracts/kubernetes/any-kind.ts';
 import { Condition, type KubeObject } from '../../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../../contracts/kubernetes/quantity.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../../diagnosis/revalidate.ts';
-import { isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
+import { isBuiltInKind, isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
+import { listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
+import { toTarget } from '../../../../evidence/finding.ts';
 import { compareStrings } from '../../../../evidence/state/cluster-state.ts';
 import { asRecord, asRecords, parsePods } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import type { TargetState } from '../target-state.ts';
+import { combineStates } from '../target-state.ts';
 import { countReadyEndpoints } from './namespace-health.ts';
 import { describeStartError, isSince, toPassedCheck } from './workload.ts';
 
 /** What the check of one object needs besides the object. */
 export interface ObjectContext {
   clusterState: ClusterState;
+  /** That of the plan, if it has only one. */
+  namespace?: string | undefined;
   startedAt: Instant;
   /** Whether the plan changed the object's pod template. */
   hasNewRevision: boolean;
@@ -38,11 +45,13 @@ export function checkObject(object: KubeObject, context: ObjectContext): TargetS
   if (object.metadata.deletionTimestamp) return waitFor(object, 'is being deleted');
   const check = checksByKind.get(object.kind);
   if (check !== undefined) return check(object, context);
-  return isWorkloadKind(object.kind) ? checkPods(object, context) : passed;
+  if (isWorkloadKind(object.kind)) return checkPods(object, context);
+  return isKnownKind(object.kind) ? passed : checkCustomResource(object, context);
 }
 
 const passed: TargetState = { is: 'passed' };
-const describe = ({ kind, metadata }: KubeObject, text: string): string => `${kind} ${metadata.name} ${text}`;
+const describe = ({ kind, metadata }: KubeObject, text: string): string =>
+  `${formatKind(kind)} ${metadata.name} ${text}`;
 const waitFor = (object: KubeObject, text: string, progress = 0): Extract<TargetState, { is: 'waiting' }> => ({
   is: 'waiting',
   message: describe(object, text),
@@ -71,6 +80,23 @@ function checkPods(workload: KubeObject, { clusterState }: ObjectContext): Targe
   const ready = view.pods.length - view.unready.length;
   if (view.unready.length === 0 && view.shortfall === undefined) return toPassedCheck(view.pods);
   return waitFor(workload, `has only ${ready} ready pods`, ready);
+}
+
+/** Waits until the operator has seen the present spec, reports no failure, and has healthy workloads for it. */
+function checkCustomResource(resource: KubeObject, context: ObjectContext): TargetState {
+  const summary = getCondition(resource, 'Ready') ?? getCondition(resource, 'Available');
+  const observed = asRecord(resource.status).observedGeneration ?? asRecord(summary).observedGeneration;
+  if (Number(observed) < Number(resource.metadata.generation))
+    return waitFor(resource, 'has not been observed by its controller');
+  const workloads = listOperatedWorkloads(context.clusterState, toTarget(resource), context.namespace)
+    .filter((item) => (isLongRunning(item) || !isBuiltInKind(item.kind)) && asRecord(item.spec).replicas !== 0)
+    .map((item) => checkPods(item, context));
+  const state = combineStates(workloads);
+  // Without a measure of progress, this does not keep pods that go on failing from ending the wait.
+  if (state.is === 'waiting') return { is: 'waiting', message: state.message };
+  if (summary === undefined || summary.status === 'True') return state;
+  const reason = summary.reason ?? 'no reason was reported';
+  return { is: 'waiting', message: describe(resource, `is not ${summary.type}: ${reason}`) };
 }
 
 function checkJob(job: KubeObject, { startedAt }: ObjectContext): TargetState {

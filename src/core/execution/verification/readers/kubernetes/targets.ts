@@ -1,4 +1,5 @@
 // Measures the Kubernetes objects that a plan must make healthy, and the other workloads in its namespace.
+
 import * as z from 'zod';
 import { includesRevert } from '../../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../../contracts/common/json.ts';
@@ -13,8 +14,10 @@ import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { listReaders } from '../../../../diagnosis/changes/exposure.ts';
 import type { RevalidationResult } from '../../../../diagnosis/revalidate.ts';
 import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
+import { isOperatedBy, listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
+import { asRecord } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import { formatName, isSameObject } from '../../../executors/kubernetes/client.ts';
 import type { Definition, Round } from '../round.ts';
@@ -35,6 +38,7 @@ import {
   changesSelector,
   createsRevision,
   findPlannedValue,
+  getPlanNamespace,
   isStopped,
   listAffected,
   listSubjects,
@@ -81,7 +85,14 @@ export async function capturePlanBaseline(round: Round): Promise<Json> {
     const objects = listSubjects(plan, affected, cluster).slice(0, maxSubjects);
     const health = plan.target.namespace === undefined ? undefined : getNamespaceHealth(cluster, plan.target, {});
     const neighbors = health?.is === 'found' ? health.health.neighbors : {};
-    for (const { kind, name } of [...listRemovedPods(plan), ...objects, ...reported.map(({ object }) => object)])
+    // The check of a custom resource covers its workloads.
+    const operated = objects.flatMap((object) => listOperatedWorkloads(cluster, object, getPlanNamespace(plan)));
+    for (const { kind, name } of [
+      ...listRemovedPods(plan),
+      ...objects,
+      ...operated.map(toTarget),
+      ...reported.map(({ object }) => object),
+    ])
       delete neighbors[`${kind}/${name}`];
     return {
       own: objects.map((object) => captureSubject(plan, cluster, object)),
@@ -175,11 +186,23 @@ function readSubject(round: Round, clusterState: ClusterState, { object, baselin
   const unresolved = isBeforeFix ? undefined : findUnresolved(round, clusterState, object);
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, object) };
   const state = baseline
-    ? checkWorkload({ ...options, target: object, baseline, revalidation: unresolved })
-    : checkOtherObject(proposal.plan, object, options);
+    ? checkWorkload({
+        ...options,
+        target: object,
+        baseline: followOperator(proposal.plan, clusterState, object, baseline),
+        revalidation: unresolved,
+      })
+    : checkOtherObject(proposal.plan, object, { ...options, namespace: getPlanNamespace(proposal.plan) });
   // An object that may be gone, such as a pruned ConfigMap, has taken its finding with it.
   const isRightlyGone = state.is === 'passed' && unresolved?.is === 'gone' && unresolved.state === 'absent';
   return { object, state, unresolved: isRightlyGone ? undefined : unresolved };
+}
+
+/** A plan that changes a custom resource may mean its operator to run fewer pods. */
+function followOperator(plan: Plan, clusterState: ClusterState, target: Target, baseline: Baseline): Baseline {
+  const found = findObject(clusterState, target);
+  if (found.is !== 'found' || !plan.steps.some(({ ref }) => isOperatedBy(found.object, ref))) return baseline;
+  return scaleBaseline(baseline, Number(asRecord(found.object.spec).replicas) || baseline.desired);
 }
 
 function checkOtherObject(plan: Plan, target: Target, context: ObjectContext): TargetState {
