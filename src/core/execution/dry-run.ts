@@ -1,18 +1,23 @@
-import type { ResourceType } from '../platform/ports/cluster.ts';
-import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { getKindGroup, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import { AnyKind } from '../../contracts/kubernetes/core.ts';
 import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { hasLastingEffect, hasRollback, isUserStep, leaveToUser } from '../../contracts/remediation/step.ts';
+import {
+  hasLastingEffect,
+  hasRollback,
+  isUserStep,
+  leaveToUser,
+  targetsCluster,
+} from '../../contracts/remediation/step.ts';
 import { parseAdmissionError } from '../evidence/cluster/admission/rejection-messages.ts';
 import { isSameTarget } from '../evidence/format.ts';
 import { describeMissingGrants } from '../planning/permissions.ts';
 import { requireCluster } from '../platform/access/tenancy/clusters.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
+import type { ResourceType } from '../platform/ports/cluster.ts';
 import { type DryRunContext, isRejection, type StepDryRun } from './executors/executor.ts';
 import { formatName } from './executors/kubernetes/client.ts';
 import { getExecutor } from './executors/registry.ts';

@@ -7,7 +7,7 @@ import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
-import { type ResourceType } from '../platform/ports/cluster.ts';
+import type { ResourceType } from '../platform/ports/cluster.ts';
 import { findGrantRefusal, hasPodTemplate, parseGrantName, podDryRunRule, resolveKindGrant } from './kind-grants.ts';
 
 const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rule) => ({ group, ...rule })));

@@ -1,7 +1,7 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
-import { type KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { diffValues, diffWhole } from '../platform/common/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';

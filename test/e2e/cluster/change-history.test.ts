@@ -280,7 +280,10 @@ test('a custom resource is recorded once the reader may list it, without any set
   await record();
 
   const { changes, gaps } = await list();
-  expect(changes[0]).toMatchObject({ object: { kind: 'Widget.example.com' }, message: 'spec.size changed from 1 to 2' });
+  expect(changes[0]).toMatchObject({
+    object: { kind: 'Widget.example.com' },
+    message: 'spec.size changed from 1 to 2',
+  });
   expect(gaps).toEqual([]);
 });
 
@@ -294,7 +297,8 @@ test('an EndpointSlice is recorded as created only if no controller has made it'
   const slices = '/apis/discovery.k8s.io/v1/namespaces/slices/endpointslices';
   const metadata = { name: 'db-extra', labels: { 'kubernetes.io/service-name': 'db' } };
   await kube.create(slices, { metadata, addressType: 'IPv4', endpoints: [{ addresses: ['10.9.9.9'] }] });
-  const hasOwnSlice = async () => (await reader.list('EndpointSlice', 'slices')).some((slice) => slice.metadata.ownerReferences?.[0]?.name === 'db');
+  const hasOwnSlice = async () =>
+    (await reader.list('EndpointSlice', 'slices')).some((slice) => slice.metadata.ownerReferences?.[0]?.name === 'db');
   await pollUntil("the controller's slice", hasOwnSlice, { timeoutMs: 60_000 });
   await record();
 

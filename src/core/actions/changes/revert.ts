@@ -4,7 +4,7 @@ import { describeDiff } from '../../../contracts/changes/sentence.ts';
 import { formatKind, formatResource } from '../../../contracts/common/resource.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
-import { type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';

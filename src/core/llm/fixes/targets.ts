@@ -10,7 +10,7 @@ import {
 } from '../../../contracts/common/resource.ts';
 import { type ClusterStateRecord, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { getKindGroup, getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
-import { type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences } from '../../actions/consumers.ts';

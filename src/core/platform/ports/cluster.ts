@@ -4,7 +4,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
-import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
+import type { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
 import type { AddressProber } from './probes.ts';
 
