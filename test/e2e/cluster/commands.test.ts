@@ -399,6 +399,53 @@ test.for<[string, string, (ref: ObjectRef) => Promise<unknown>]>([
   expect(await read(step.ref)).toMatchObject(before);
 });
 
+test.for<[string, Kind, Fields, Fields]>([
+  [
+    'an immutable ConfigMap',
+    'ConfigMap',
+    { data: { url: `pg://app:${password}@a` } },
+    { data: { url: `pg://app:${password}@b` }, immutable: true },
+  ],
+  ['a StatefulSet', 'StatefulSet', workload(pod(), { serviceName: 'a' }), workload(pod(), { serviceName: 'b' })],
+])(
+  'a user replaces %s to revert a field that cannot be patched, and can undo that',
+  async ([, kind, first, second]) => {
+    const { steps, render, context, readState } = await plan('change.revert', async ({ create }) => {
+      const ref = await create(kind, first);
+      const before = await record(ref);
+      await send('DELETE', ref);
+      await create(kind, second);
+      return [ref, { fields: diffObjects(before, await record(ref)) }];
+    });
+    const [step] = steps as [KubernetesStep];
+    for (const [direction, state] of [
+      ['forward', first],
+      ['rollback', second],
+    ] as const) {
+      const observe = () => getExecutor(step).observe?.(step, { ...context, direction });
+      expect(await observe()).toEqual({ is: 'waiting' });
+      expect(render(step, direction)).not.toContain(password);
+      expect(await paste(render(step, direction), 'bash', terminal)).toMatchObject({ code: 0, stderr: '' });
+      expect(await observe()).toEqual({ is: 'applied' });
+      expect(await readState()).toMatchObject([state]);
+    }
+  },
+);
+
+test('a user recreates an object with the secret that its history lacks', async () => {
+  const { steps, render, readState } = await plan('change.recreate', async ({ create }) => {
+    const ref = await create('ConfigMap', { data: { DB_PASSWORD: password } });
+    const manifest = await record(ref);
+    await send('DELETE', ref);
+    return [ref, { manifest }];
+  });
+  const command = render(steps[0] as KubernetesStep, 'forward');
+  expect(await paste(command, 'bash', terminal)).not.toMatchObject({ code: 0 });
+  const env = { ...terminal.env, SECRET_1: password };
+  expect(await paste(command, 'bash', { ...terminal, env })).toMatchObject({ code: 0 });
+  expect(await readState()).toMatchObject([{ data: { DB_PASSWORD: password } }]);
+});
+
 test('the undo of a creation keeps an object that somebody else has created', async () => {
   const { steps, render } = await plan('service-account.create', cases['service-account.create'] as SetUp);
   const [step] = steps as [KubernetesStep];

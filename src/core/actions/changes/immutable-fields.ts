@@ -48,5 +48,5 @@ export function planReplacement(before: KubeObject, after: KubeObject): Replacem
   if (findResourceManager(before)?.reverts) return omit(`${problem}: change it at the source, and replace the object`);
   if (asRecord(asRecord(before.spec).persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
     return omit(`${problem}, and its PVCs would be deleted with it: retain them, and replace the object`);
-  return { isReplacement: true, byUser: { reason: `${field} cannot be changed in place, so the object is replaced` } };
+  return { isReplacement: true, byUser: { reason: `${field} can be changed only by replacing the object` } };
 }

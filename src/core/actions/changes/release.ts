@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { FieldDiff } from '../../../contracts/changes/change.ts';
 import { ReleasePart, revertActionIds } from '../../../contracts/changes/revert.ts';
+import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
 import { formatKind, isAwsResource } from '../../../contracts/common/resource.ts';
 import { Instant } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -15,7 +16,7 @@ import { templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue } from './hidden-values.ts';
 import { draftRecreation, recreationRules } from './recreate.ts';
 import { describeUndo, draftRevert, formatReleaseTitle, revertRules } from './revert.ts';
-import { consumerKinds } from './support.ts';
+import { consumerKinds, omit } from './support.ts';
 
 const releaseParams = {
   /** The other objects of the release. */
@@ -106,13 +107,17 @@ function draftRelease(
   };
 }
 
-const draftPart = (
+/** An object that only came with the release is not worth replacing, or asking a user for its secrets. */
+function draftPart(
   { object, fields = [], manifest }: ReleasePart,
-  context: ActionContext,
-): ActionDraft | ActionRefusal =>
-  manifest
-    ? draftRecreation(manifest, { ...context, target: object })
-    : draftRevert({ fields }, { ...context, target: object });
+  release: ActionContext,
+): ActionDraft | ActionRefusal {
+  const context = { ...release, target: object };
+  const draft = manifest ? draftRecreation(manifest, context) : draftRevert({ fields }, context);
+  const [write] = 'writes' in draft ? draft.writes : [];
+  const needsUser = write?.verb === 'patch' ? write.isReplacement : manifest && hasPlaceholder(manifest);
+  return needsUser && write?.byUser ? omit(write.byUser.reason) : draft;
+}
 
 const formatName = ({ object }: ReleasePart): string => `${formatKind(object.kind)} ${object.name}`;
 

@@ -1,6 +1,5 @@
 import { formatKind } from '../../../contracts/common/resource.ts';
-import type { Deployment, Kind } from '../../../contracts/kubernetes/core.ts';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Deployment, Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { draftRestarts, type Restarts } from '../consumers.ts';

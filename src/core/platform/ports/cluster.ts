@@ -3,8 +3,7 @@ import type { PatchOp } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
-import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
-import type { AnyKind } from '../../../contracts/kubernetes/core.ts';
+import type { AnyKind, Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
 import type { AddressProber } from './probes.ts';
 

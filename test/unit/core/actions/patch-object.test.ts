@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { draftAction } from '../../../../src/core/actions/draft.ts';
 import { findAction } from '../../../../src/core/actions/registry.ts';
@@ -47,5 +48,35 @@ describe.for([
     ['an added key without a value', [{ path: 'nodeSelector[evil.example]', value: '' }, { path: 'nodeSelector' }]],
   ])('refuses to remove %s', ([_, edits]) => {
     expect(draft(edits)).toEqual({ refused: expect.stringMatching(/result of an earlier edit|changes a field again/) });
+  });
+});
+
+describe('a custom resource', () => {
+  const content = { routes: [{ host: 'a.example', weight: 1 }, { weight: 2 }], data: { pool: { size: 1 } } };
+  const router = { ...object('Router.example.com', 'edge', content), apiVersion: 'example.com/v1' };
+  const cluster = toCluster({ objects: [router] });
+  const draft = (edit: Edit) =>
+    draftAction(
+      findAction('object.patch') ?? expect.unreachable(),
+      { params: { edits: [edit as Json] } },
+      { target: toTarget(router), cluster, guardrails },
+    );
+
+  test.for<[string, unknown, string, unknown]>([
+    ['routes[a.example].weight', 5, '/routes', [{ host: 'a.example', weight: 5 }, { weight: 2 }]],
+    ['routes[1].weight', 5, '/routes', [{ host: 'a.example', weight: 1 }, { weight: 5 }]],
+    ['data.pool.size', 2, '/data/pool/size', 2],
+    ['options["a[0] \\"b\\"/c"]', true, '/options', { 'a[0] "b"/c': true }],
+    ['startupProbe', { path: '/' }, '/startupProbe', { path: '/' }],
+  ])('gets exactly the given value at %s', ([path, value, pointer, after]) => {
+    expect(draft({ path, value })).toEqual(
+      expect.objectContaining({
+        writes: [expect.objectContaining({ changes: [expect.objectContaining({ path: pointer, after })] })],
+      }),
+    );
+  });
+
+  test.for(['status.phase', 'metadata["finalizers"]', 'kind', 'data["__proto__"].size'])('keeps %s', (path) => {
+    expect(draft({ path, value: 'x' })).toHaveProperty('refused');
   });
 });

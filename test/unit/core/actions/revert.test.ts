@@ -91,8 +91,15 @@ describe('change.revert', () => {
     ],
     [object('Service', 'web', { spec: { clusterIP: 'None' } }), object('Service', 'web', { spec: {} })],
     [settings({ a: '1' }), settings({ a: '2' }, { immutable: true })],
-  ])('refuses an immutable field (%#)', (before, after) => {
-    expect(revert(before, after)).toMatch(/cannot be changed in place/);
+  ])('has a user replace an object with an immutable field (%#)', (before, after) => {
+    expect(revert(before, after)).toMatchObject([{ isReplacement: true, byUser: {} }]);
+  });
+
+  test('does not replace a StatefulSet whose PVCs would be deleted with it', () => {
+    const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+    const named = (serviceName: string) =>
+      web({}, { kind: 'StatefulSet', spec: { serviceName, persistentVolumeClaimRetentionPolicy } });
+    expect(revert(named('a'), named('b'))).toMatch(/its PVCs would be deleted/);
   });
 
   test('restarts the consumers of the changed keys, and replaces their stuck pods', () => {
@@ -232,7 +239,6 @@ describe('change.recreate', () => {
 
   test.each([
     [settings({}), [settings({})], /exists again/],
-    [settings({ DB_PASSWORD: 'hunter2-Zq81x' }), [], /were redacted/],
     [
       settings({ DB_PASSWORD: 'hunter2-Zq81x' }, {}, { labels: { 'argocd.argoproj.io/instance': 'shop' } }),
       [],
@@ -241,6 +247,12 @@ describe('change.recreate', () => {
     [object('PersistentVolumeClaim', 'data'), [], /would not have the data/],
   ])('refuses with a reason (%#)', (manifest, objects, reason) => {
     expect(recreate(manifest, objects)).toMatch(reason);
+  });
+
+  test('leaves an object with a masked value to a user', () => {
+    expect(recreate(settings({ DB_PASSWORD: 'hunter2-Zq81x' }))).toMatchObject([
+      { type: 'kubernetes.create', byUser: { reason: expect.stringContaining('look like secrets') } },
+    ]);
   });
 
   test('creates only its target', () => {
