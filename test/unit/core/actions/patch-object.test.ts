@@ -54,7 +54,7 @@ describe.for([
 describe('a custom resource', () => {
   const content = { routes: [{ host: 'a.example', weight: 1 }, { weight: 2 }], data: { pool: { size: 1 } } };
   const router = { ...object('Router.example.com', 'edge', content), apiVersion: 'example.com/v1' };
-  const cluster = toCluster({ objects: [router] });
+  const cluster = { ...context.cluster, get: () => ({ is: 'found', object: router }) as const };
   const draft = (edit: Edit) =>
     draftAction(
       findAction('object.patch') ?? expect.unreachable(),
