@@ -343,6 +343,8 @@ describe('a custom resource', () => {
         setQueue('login.passwordSecret.name', 'admin'),
         setQueue('issuerRef.name', 'public'),
         setQueue('imageName', 'mq'),
+        setQueue('exporterImage.tag', 'next'),
+        setQueue('containerSecurityContext.capabilities.add', ['SYS_ADMIN']),
         setQueue(`${pod}.containers[mq].image`, 'mq:2'),
         setQueue(`${pod}.containers[mq].securityContext.privileged`, true),
         setQueue(`${pod}.containers[mq].envFrom`, [{ secretRef: { name: 'keys' } }]),

@@ -35,14 +35,14 @@ type FieldPatterns = readonly [ReservedKind, schema: RegExp][];
 
 /** Source: the pod spec in Kubernetes 1.36. These fields mean the same at any depth of any kind. */
 const podFields: FieldPatterns = [
-  ['image', /\.image(?:\.|$)/],
+  ['image', /\.\w*[iI]mage(?:\.|$)/],
   [
     'security setting',
-    /\.(?:securityContext|privileged|tolerations|priorityClassName|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|volumeMounts\.\*\.readOnly|mountPropagation)(?:\.|$)/,
+    /\.(?:\w*[sS]ecurityContext|privileged|tolerations|priorityClassName|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|volumeMounts\.\*\.readOnly|mountPropagation)(?:\.|$)/,
   ],
   [
     'identity',
-    /\.(?:serviceAccount\w*|secrets|imagePullSecrets|valueFrom|envFrom|volumeClaimTemplates)(?:\.|$)|metadata\.labels(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.(?:items|defaultMode|optional))/i,
+    /\.(?:serviceAccount\w*|secrets|imagePullSecrets|valueFrom|envFrom|claimName|volumeClaimTemplates)(?:\.|$)|metadata\.labels(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.(?:items|defaultMode|optional))/i,
   ],
   ['address', /\.(?:(?:httpGet|tcpSocket)\.host|hostAliases|dnsConfig)(?:\.|$)/],
 ];
