@@ -4,6 +4,7 @@
 import { formatWords } from '../../../../contracts/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import type { Name } from '../../../actions/safety/effects/names.ts';
+import { findAwsView, isKnownOnlyFromLog } from '../../../evidence/aws/view.ts';
 import { splitWords } from '../../../policy/command-guard/patterns.ts';
 import { formatWord } from './grammar.ts';
 import { accessCaution, type CommandContext, harms, type Judgment, removalCaution } from './judgment.ts';
@@ -142,6 +143,8 @@ function checkValues(parameters: readonly Parameter[], { subject, ref }: Command
   const isOwn = ({ text: name }: Name) =>
     /^arn:[\w-]+:(?!iam:)/.test(name) || /^(?:sqs\.[\w-]+|[a-z\d-]+)\.amazonaws\.com$/.test(name);
   const named = listEvidentNames(values).filter((name) => !isOwn(name));
-  // The target is one that the rules reached from the alert, and the command does not say which resource it acts on.
-  return checkNames([...toNames('global', [...identities, ...images]), ...named], readAlertingNames(subject, [ref]));
+  // The command need not act on the step's target, so a resource that only the model chose makes no name known.
+  const view = findAwsView(subject.clusterState, ref);
+  const reached = view && !isKnownOnlyFromLog(view.evidence, ref) ? [ref] : [];
+  return checkNames([...toNames('global', [...identities, ...images]), ...named], readAlertingNames(subject, reached));
 }
