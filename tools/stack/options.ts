@@ -85,7 +85,7 @@ const isBedrock = (provider = 'bedrock'): boolean => provider === 'bedrock';
 
 /** Adds what Mendgate needs to read and restore the demo's function. */
 function allowDemoFunction({ region = defaultRegion, awsRegions = '[]', awsActions = '{}' }: Record<string, string>) {
-  const action = 'lambda.restore-configuration';
+  const action = 'lambda.set-configuration';
   const actions: Record<string, string[]> = JSON.parse(awsActions);
   const arn = `arn:aws:lambda:${region}:${localStackAccount}:function:${demoFunction}`;
   return {

@@ -247,6 +247,21 @@ export async function listServiceWorkloads(config: ClientConfig, near: string | 
   return { workloads, isPartial: isPartial || items.length > limit };
 }
 
+/** Lists the ARNs of the services that register their tasks in some services of Cloud Map, directly or through Service Connect. */
+export async function listRegisteredServices(config: ClientConfig, registries: readonly string[]): Promise<string[]> {
+  const { items } = await listServices({ config });
+  const services = await describeServices(new ECSClient(config), items.slice(0, searchLimits.services));
+  return services.flatMap(({ serviceArn, serviceRegistries = [], deployments = [] }) => {
+    const own = [
+      ...serviceRegistries.map(({ registryArn }) => registryArn),
+      ...deployments.flatMap(({ serviceConnectResources = [] }) =>
+        serviceConnectResources.map((item) => item.discoveryArn),
+      ),
+    ];
+    return serviceArn && registries.some((arn) => own.includes(arn)) ? serviceArn : [];
+  });
+}
+
 /** One request describes at most 10 services of one cluster. */
 async function describeServices(client: ECSClient, refs: readonly AwsRef[]) {
   const batches = Map.groupBy(refs, ({ namespace }, index) => `${namespace} ${Math.floor(index / 10)}`);

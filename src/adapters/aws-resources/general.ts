@@ -1,8 +1,10 @@
 // Reads the types of resource that have no state of their own. Their links are the ARNs in their configuration.
 
+import type { APIGatewayClient, Method } from '@aws-sdk/client-api-gateway';
 import * as z from 'zod';
 import { findResourceType } from '../../contracts/aws/resource-types/registry.ts';
 import { type AwsKind, type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
+import { listRegisteredServices } from './ecs.ts';
 import { type Described, findRefs, ignoreNotFound, type Listing, readPages, type Session } from './session.ts';
 import { listConsumers } from './sqs.ts';
 
@@ -77,10 +79,30 @@ async function readRestCalls({ config, optional }: Session, restApiId: string | 
   const client = new APIGatewayClient(config);
   const { items = [] } = await client.send(new GetResourcesCommand({ restApiId, embed: ['methods'], limit: 500 }));
   const methods = items.flatMap(({ resourceMethods = {} }) => Object.values(resourceMethods));
+  const integrations = [methods, await optional('VPC links', listLinkedBalancers(client, methods))];
   const used = methods.flatMap(({ authorizerId }) => authorizerId ?? []);
-  if (used.length === 0) return { authorizers: [], integrations: methods };
+  if (used.length === 0) return { authorizers: [], integrations };
   const page = await optional('authorizers', client.send(new GetAuthorizersCommand({ restApiId, limit: 500 })));
-  return { authorizers: page?.items?.filter(({ id = '' }) => used.includes(id)), integrations: methods };
+  return { authorizers: page?.items?.filter(({ id = '' }) => used.includes(id)), integrations };
+}
+
+/**
+ * Lists the ARNs of the Network Load Balancers behind the VPC links of some methods. With a link of version 2, the
+ * integration itself has the ARN. A stage variable, which Mendgate may not read, can name the link, so the URI counts too.
+ */
+async function listLinkedBalancers(client: APIGatewayClient, methods: readonly Method[]): Promise<string[]> {
+  const linked = methods
+    .flatMap(({ methodIntegration }) => methodIntegration ?? [])
+    .filter(({ connectionType, integrationTarget }) => connectionType === 'VPC_LINK' && !integrationTarget);
+  if (linked.length === 0) return [];
+  const { GetVpcLinksCommand } = await import('@aws-sdk/client-api-gateway');
+  const { items = [] } = await client.send(new GetVpcLinksCommand({ limit: 500 }));
+  const toHostPrefix = (arn: string) => `//${arn.split('/').slice(-2).join('-')}.`;
+  return items.flatMap(({ id, targetArns = [] }) =>
+    targetArns.filter((arn) =>
+      linked.some(({ connectionId, uri }) => connectionId === id || uri?.includes(toHostPrefix(arn))),
+    ),
+  );
 }
 
 /** Lists the IDs of the HTTP and WebSocket APIs. */
@@ -102,9 +124,22 @@ export function describeHttpApi(session: Session, ref: AwsRef): Promise<Describe
     const input = { ApiId: ref.name, MaxResults: '300' };
     const integrations = await client.send(new GetIntegrationsCommand(input));
     const authorizers = await session.optional('authorizers', client.send(new GetAuthorizersCommand(input)));
-    return { authorizers, integrations };
+    const uris = (integrations.Items ?? []).flatMap(({ IntegrationUri }) => IntegrationUri ?? []);
+    return { authorizers, integrations: [integrations, await resolvePrivateUris(session, uris)] };
   };
   return describeApi(session, ref, `/apis/${ref.name}`, read());
+}
+
+/** Lists the ARNs of what the private integrations of an HTTP API lead to. Each names a listener or a service in Cloud Map. */
+async function resolvePrivateUris({ config, optional }: Session, uris: readonly string[]): Promise<string[]> {
+  const balancers = uris.map((uri) => uri.replace(/:listener\/(.+)\/\w+$/, ':loadbalancer/$1'));
+  // The query selects instances by their attributes.
+  const registries = uris.filter((uri) => uri.includes(':servicediscovery:')).map((uri) => uri.replace(/\?.*/, ''));
+  if (registries.length === 0) return balancers;
+  return [
+    ...balancers,
+    ...((await optional('services in Cloud Map', listRegisteredServices(config, registries))) ?? []),
+  ];
 }
 
 /** Lists the ARNs of the topics. */
@@ -162,22 +197,31 @@ export async function listAny({ config }: Session, TypeName: AwsKind): Promise<L
   return readPages(pages, (page) => page.ResourceDescriptions?.map(({ Identifier }) => Identifier));
 }
 
-/** Describes a resource of any type with the Cloud Control API. */
-export function describeAny(session: Session, ref: AwsRef): Promise<Described> {
-  const read = async () => {
-    const { CloudControlClient, GetResourceCommand } = await import('@aws-sdk/client-cloudcontrol');
-    const get = async (Identifier: string) => {
-      const command = new GetResourceCommand({ TypeName: ref.kind, Identifier });
-      const { ResourceDescription } = await new CloudControlClient(session.config).send(command);
-      return z.string().parse(ResourceDescription?.Properties);
-    };
-    return get(ref.name).catch(async (error) => {
-      // Some types are identified by their ARN, which only a listing reveals.
-      const listing = await listAny(session, ref.kind).catch(() => undefined);
-      const arn = findRefs(session, listing?.items).find((link) => link.ref.name === ref.name)?.arn;
-      return arn === undefined ? Promise.reject(error) : get(arn);
-    });
+/** Reads the properties of a resource of any type with the Cloud Control API, as JSON. */
+async function readProperties(session: Session, ref: AwsRef): Promise<string> {
+  const { CloudControlClient, GetResourceCommand } = await import('@aws-sdk/client-cloudcontrol');
+  const get = async (Identifier: string) => {
+    const command = new GetResourceCommand({ TypeName: ref.kind, Identifier });
+    const { ResourceDescription } = await new CloudControlClient(session.config).send(command);
+    return z.string().parse(ResourceDescription?.Properties);
   };
-  const service = findResourceType(ref.kind)?.reads[0]?.split(':')[0] ?? '';
-  return describeLinks(session, ref, session.toArn(service, ref.name), read());
+  return get(ref.name).catch(async (error) => {
+    // Some types are identified by their ARN, which only a listing reveals.
+    const listing = await listAny(session, ref.kind).catch(() => undefined);
+    const arn = findRefs(session, listing?.items).find((link) => link.ref.name === ref.name)?.arn;
+    return arn === undefined ? Promise.reject(error) : get(arn);
+  });
 }
+
+const guessArn = ({ toArn }: Session, { kind, name }: AwsRef): string =>
+  toArn(findResourceType(kind)?.reads[0]?.split(':')[0] ?? '', name);
+
+/** Describes a resource of any type by its links. */
+export const describeAny = (session: Session, ref: AwsRef): Promise<Described> =>
+  describeLinks(session, ref, guessArn(session, ref), readProperties(session, ref));
+
+/** Describes a resource of any type by its properties, because it has no metrics that would say more. */
+export const describeProperties = async (session: Session, ref: AwsRef): Promise<Described> => ({
+  state: { kind: 'Other', arn: guessArn(session, ref) },
+  properties: JSON.parse(await readProperties(session, ref)),
+});

@@ -20,7 +20,7 @@ import {
 } from '@aws-sdk/client-lambda';
 import type { AwsReference, AwsWorkload, ReferenceStatus } from '../../contracts/aws/evidence.ts';
 import type { RequestOf } from '../../contracts/aws/resource-types/action.ts';
-import { copyDescription, type functionActions } from '../../contracts/aws/resource-types/lambda.ts';
+import { copyDescription, editedSuffix, type functionActions } from '../../contracts/aws/resource-types/lambda.ts';
 import { type AwsRef, awsKinds, maxEarlierVersions } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
@@ -172,7 +172,7 @@ async function describeAliases(
           version,
           revision: RevisionId,
           splitsTraffic: Object.keys(RoutingConfig?.AdditionalVersionWeights ?? {}).length > 0,
-          copyOf: Description.startsWith(copyDescription) ? /\d+$/.exec(Description)?.[0] : undefined,
+          copyOf: readOriginal(Description),
           ...(settingsRead
             ? { earlierVersions: [] }
             : await listEarlierVersions(client, FunctionName, Number(version))),
@@ -182,6 +182,12 @@ async function describeAliases(
       };
     }),
   );
+}
+
+/** Returns the version in whose place Mendgate has published one. Anybody can write a description. */
+function readOriginal(description: string): string | undefined {
+  const name = description.startsWith(copyDescription) ? description.slice(copyDescription.length) : '';
+  return /^\d+$/.test(name.replace(editedSuffix, '')) ? name : undefined;
 }
 
 const readVersion = (client: LambdaClient, FunctionName: string, Qualifier: string | undefined) =>

@@ -1,5 +1,7 @@
 import {
+  DescribeListenersCommand,
   DescribeLoadBalancersCommand,
+  DescribeRulesCommand,
   DescribeTagsCommand,
   DescribeTargetGroupsCommand,
   DescribeTargetHealthCommand,
@@ -8,10 +10,12 @@ import {
   paginateDescribeTargetGroups,
   type Tag,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
+import pMap from 'p-map';
 import { type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
-import { type Described, type Listing, readPages, type Session } from './session.ts';
+import { type Described, findRefs, type Listing, readPages, type Session } from './session.ts';
 
 const maxMembers = 20;
+const maxListedBalancers = 50;
 
 /** Describes a load balancer. Its target groups are related resources. */
 export async function describeLoadBalancer({ config, toArn }: Session, { name }: AwsRef): Promise<Described> {
@@ -23,6 +27,7 @@ export async function describeLoadBalancer({ config, toArn }: Session, { name }:
   const { TargetGroups } = await client.send(new DescribeTargetGroupsCommand({ LoadBalancerArn: arn, PageSize: 100 }));
   return {
     state: { kind: awsKinds.loadBalancer, arn, status: balancer.State?.Code },
+    properties: balancer.SecurityGroups && { securityGroups: balancer.SecurityGroups },
     related: TargetGroups?.map((group) => ({
       kind: awsKinds.targetGroup,
       namespace: name,
@@ -95,3 +100,32 @@ export const listTargetGroups = ({ config }: Session): Promise<Listing> =>
       return { kind: awsKinds.targetGroup, ...(namespace && { namespace }), name: TargetGroupArn.split(':')[5] ?? '' };
     }),
   );
+
+/** Lists the listeners of the first load balancers. The Cloud Control API cannot list them across load balancers. */
+export async function listListeners(session: Session): Promise<Listing> {
+  const client = new ElasticLoadBalancingV2Client(session.config);
+  const { items, isPartial } = await listLoadBalancers(session);
+  const pages = await pMap(
+    items.slice(0, maxListedBalancers),
+    (arn) => client.send(new DescribeListenersCommand({ LoadBalancerArn: String(arn) })),
+    { concurrency: 5 },
+  );
+  return {
+    items: pages.flatMap(({ Listeners = [] }) =>
+      Listeners.map(({ ListenerArn }) => ListenerArn?.split(':listener/')[1]),
+    ),
+    isPartial: isPartial || items.length > maxListedBalancers,
+  };
+}
+
+/** Describes a listener with its rules. Its load balancer and the target groups that it forwards to are related. */
+export async function describeListener(session: Session, { name }: AwsRef): Promise<Described> {
+  const client = new ElasticLoadBalancingV2Client(session.config);
+  const arn = session.toArn('elasticloadbalancing', `listener/${name}`);
+  const listener = (await client.send(new DescribeListenersCommand({ ListenerArns: [arn] }))).Listeners?.[0];
+  if (listener === undefined) return undefined;
+  const page = await session.optional('rules', client.send(new DescribeRulesCommand({ ListenerArn: arn })));
+  const Rules = page?.Rules?.filter(({ IsDefault }) => !IsDefault).map(({ RuleArn: _, ...rule }) => rule);
+  const properties = { ...listener, Rules };
+  return { state: { kind: 'Other', arn }, properties, related: findRefs(session, properties).map(({ ref }) => ref) };
+}

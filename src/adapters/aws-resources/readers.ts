@@ -3,7 +3,9 @@ import type { AwsRequest } from '../../contracts/aws/resource-types/action.ts';
 import { httpApi, restApi } from '../../contracts/aws/resource-types/api-gateway.ts';
 import { logGroup } from '../../contracts/aws/resource-types/cloudwatch.ts';
 import { table } from '../../contracts/aws/resource-types/dynamodb.ts';
+import { securityGroup } from '../../contracts/aws/resource-types/ec2.ts';
 import { stream } from '../../contracts/aws/resource-types/kinesis.ts';
+import { listener } from '../../contracts/aws/resource-types/load-balancers.ts';
 import { topic } from '../../contracts/aws/resource-types/sns.ts';
 import { stateMachine } from '../../contracts/aws/resource-types/step-functions.ts';
 import { type AwsKind, type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
@@ -13,6 +15,7 @@ import { describeCache, describeCacheGroup, listCacheGroups, listCaches } from '
 import {
   describeAny,
   describeHttpApi,
+  describeProperties,
   describeRestApi,
   describeStateMachine,
   describeStream,
@@ -32,7 +35,14 @@ import {
 } from './instance-groups.ts';
 import { describeInstance, listInstances } from './instances.ts';
 import { describeFunction, listFunctions, lookUpVersion, writeFunction } from './lambda.ts';
-import { describeLoadBalancer, describeTargetGroup, listLoadBalancers, listTargetGroups } from './load-balancers.ts';
+import {
+  describeListener,
+  describeLoadBalancer,
+  describeTargetGroup,
+  listListeners,
+  listLoadBalancers,
+  listTargetGroups,
+} from './load-balancers.ts';
 import {
   describeDatabase,
   describeDatabaseCluster,
@@ -64,6 +74,8 @@ const readers: Readonly<Record<AwsKind, Partial<Reader>>> = {
   [awsKinds.function]: { describe: describeFunction, list: listFunctions, lookUp: lookUpVersion, write: writeFunction },
   [awsKinds.loadBalancer]: { describe: describeLoadBalancer, list: listLoadBalancers },
   [awsKinds.targetGroup]: { describe: describeTargetGroup, list: listTargetGroups },
+  [listener.kind]: { describe: describeListener, list: listListeners },
+  [securityGroup.kind]: { describe: describeProperties },
   [awsKinds.service]: { describe: describeService, list: listServices, lookUp: lookUpDefinition, write: writeService },
   [awsKinds.autoScalingGroup]: {
     describe: describeAutoScalingGroup,

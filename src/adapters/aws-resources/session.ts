@@ -62,10 +62,11 @@ export interface Session {
 type Unchecked<T> = T extends object ? { [K in keyof T]: Unchecked<T[K]> | undefined } : T;
 /** A description that has not been validated yet, or undefined if the resource does not exist. */
 export type Described =
-  | (Unchecked<Partial<Omit<AwsDescription, 'state' | 'settings' | 'revisions'>>> & {
+  | (Unchecked<Partial<Omit<AwsDescription, 'state' | 'settings' | 'properties' | 'revisions'>>> & {
       state: Unchecked<AwsState>;
       /** Undefined unless all could be read, because a missing value would look like a change. */
       settings?: object | undefined;
+      properties?: unknown;
       revisions?: ReturnType<typeof toRevisions> | undefined;
     })
   | undefined;

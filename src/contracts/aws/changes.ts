@@ -1,20 +1,23 @@
 import * as z from 'zod';
 import { FieldDiff } from '../changes/change.ts';
-import { type AwsAction, isPublishing, type RestoreActionId, valueChanges } from './resource-types/action.ts';
+import { type AwsAction, type FieldActionId, isPublishing, valueChanges } from './resource-types/action.ts';
 import { awsResourceTypes } from './resource-types/registry.ts';
 
 const actions = new Map(awsResourceTypes.flatMap((type) => Object.entries(type.actions ?? {})));
 
-/** The opt-in actions that only give settings their earlier values. */
-export const restoreActions = [...actions.keys()]
-  .filter((id): id is RestoreActionId => !valueChanges.some(({ shape }) => shape.action.value === id))
+/** The ID of the action that gives settings new values. It needs no grant of its own. */
+export const awsSetActionId = 'aws.set';
+
+/** The opt-in actions whose change is a list of settings. */
+export const fieldActions = [...actions.keys()]
+  .filter((id): id is FieldActionId => !valueChanges.some(({ shape }) => shape.action.value === id))
   .sort();
 
 /** One write to an AWS resource. It is sent only if the resource still has the value in `before`. */
 export const AwsChange = z.discriminatedUnion('action', [
   ...valueChanges,
   /** In `fields`, `before` is the present value of a setting and `after` the one to write. */
-  z.strictObject({ action: z.enum(restoreActions), fields: z.array(FieldDiff).min(1).max(500) }),
+  z.strictObject({ action: z.enum(fieldActions), fields: z.array(FieldDiff).min(1).max(500) }),
 ]);
 export type AwsChange = z.infer<typeof AwsChange>;
 

@@ -118,6 +118,8 @@ export const AwsDescription = z.object({
   related: z.array(AwsRef).default([]),
   /** Not redacted in a description. Absent if its type has none. */
   settings: AwsSettings.optional(),
+  /** What else its service says about it, for a model to read. It has no history, and is not redacted in a description. */
+  properties: AwsSettings.optional(),
   /** When some settings last changed, and their values before that if the service keeps revisions. */
   revisions: z.array(z.object({ at: Instant, keys: z.array(z.string()), before: AwsSettings.optional() })).optional(),
   logSources: z.array(AwsLogSource).default([]),

@@ -84,7 +84,7 @@ export const AwsState = z.discriminatedUnion('kind', [
           version: z.string(),
           revision: z.string().optional(),
           splitsTraffic: z.boolean(),
-          /** The deleted version in whose place Mendgate has published the present one. */
+          /** The deleted or edited version in whose place Mendgate has published the present one. */
           copyOf: z.string().optional(),
           /** The preceding versions that can still be invoked, newest first. */
           earlierVersions: z.array(z.string()),

@@ -4,6 +4,7 @@ import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { Action } from './action.ts';
 import { redeployService, rollBackAlias, scaleService, setGroupSize, setNodeGroupSize } from './aws/compute.ts';
 import { growStorage, redriveQueue } from './aws/data.ts';
+import { setSettings } from './aws/set.ts';
 import { recreateObject, revertChange } from './changes/release.ts';
 import { objectActions } from './objects/registry.ts';
 import { patchObject } from './patch-object.ts';
@@ -48,6 +49,7 @@ export const actions: readonly Action[] = [
   patchObject,
   revertChange,
   recreateObject,
+  setSettings,
   redeployService,
   scaleService,
   setGroupSize,

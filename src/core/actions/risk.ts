@@ -1,3 +1,4 @@
+import { awsSetActionId } from '../../contracts/aws/changes.ts';
 import { hasRawParams, restoresHistory } from '../../contracts/changes/revert.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
@@ -13,7 +14,7 @@ const sensitiveField =
 
 /** Returns the risk of a plan. An action that can touch any field has the risk of what its steps change. */
 export function assessRisk({ id, risk }: Action, steps: readonly PlanStep[]): ActionCall['risk'] {
-  if (restoresHistory(id)) return steps.some(isSensitive) ? 'high' : risk;
+  if (restoresHistory(id) || id === awsSetActionId) return steps.some(isSensitive) ? 'high' : risk;
   // New values for a route or a volume reach further than the pods of one workload.
   const isWide = ({ ref, source, effect }: PlanStep) =>
     effect !== 'read_only' && !isRestored(source) && ![...templateKinds, 'Pod', 'ConfigMap'].includes(ref.kind);

@@ -57,6 +57,7 @@ export const analyzerChecker: PreconditionChecker = {
 const changeChecker: PreconditionChecker = {
   handles: (precondition) =>
     (isAwsResource(precondition.object) && needsSymptom(precondition)) ||
+    getAwsCause(precondition.analyzer)?.restsOnLogs === true ||
     hasHealthyPods(precondition) ||
     isLlmFixOfHealthyPods(precondition),
   async check(precondition, context) {

@@ -120,7 +120,7 @@ async function locateInAws({ aws, clock }: CoveragePorts, alert: Alert, resource
         )
       : [];
   const settings = matches.flatMap(({ ref }) => Object.values(findResourceType(ref.kind)?.settings ?? {}));
-  const actions = [...new Set(settings.flatMap(({ restoredBy }) => restoredBy ?? []))];
+  const actions = [...new Set(settings.flatMap(({ writtenBy }) => writtenBy ?? []))];
   const disabled = actions.filter((action) => !aws.actions.includes(action));
   const labels = [...new Set(matches.map(({ ref }) => formatAwsRef(ref)))];
   return {
@@ -129,7 +129,7 @@ async function locateInAws({ aws, clock }: CoveragePorts, alert: Alert, resource
     fixes: actions.filter((action) => aws.actions.includes(action)),
     missing: [
       ...evidence.gaps.map(({ source, reason }) => `${source}: ${reason}`),
-      ...(disabled.length > 0 ? [`To restore its settings, enable ${disabled.join(', ')}.`] : []),
+      ...(disabled.length > 0 ? [`To let Mendgate change its settings, enable ${disabled.join(', ')}.`] : []),
       ...warnings,
     ],
   };

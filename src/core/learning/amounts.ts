@@ -1,3 +1,5 @@
+import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
+import { formatFieldPath } from '../../contracts/changes/change.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
@@ -26,6 +28,11 @@ function listChanges({ steps }: Plan): FieldChange[] | undefined {
         for (const field of ['desired', 'max'] as const)
           if (before[field] !== after[field])
             changes.push({ path: `/${field}`, before: before[field], after: after[field] });
+    } else if (step.type === 'aws.change' && 'fields' in step.change) {
+      for (const { path, before, after } of step.change.fields) {
+        if (findSetting(step.ref.kind, path).limits === undefined) return undefined;
+        changes.push({ path: `/limits/${formatFieldPath(path)}`, before, after });
+      }
     } else if (step.type === 'docker.change' && step.change.action === 'set-memory')
       changes.push({ path: '/limits/memory', before: step.change.before, after: step.change.after });
     else if (step.type !== 'kubernetes.delete') return undefined;

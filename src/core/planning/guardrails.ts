@@ -228,6 +228,7 @@ function findContentViolation(step: KubernetesStep, editsAnyField: boolean): Vio
 }
 
 const ceilings = [
+  { schema: /^spec\.memorySize$/, setting: 'maxMemoryLimit', label: 'the memory size', unit: 'Mi' },
   { schema: /\.limits\.memory$/, setting: 'maxMemoryLimit', label: 'the memory limit' },
   { schema: /^spec\.(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas', label: 'the replica count' },
   { schema: /^spec\.resources\.requests\.storage$/, setting: 'maxVolumeSize', label: 'the size' },
@@ -235,10 +236,12 @@ const ceilings = [
 
 /** A value that an effect does not raise is allowed. */
 function findExcessiveValue({ field }: Effect, guardrails: Guardrails): Violation | undefined {
-  const { setting, label } = ceilings.find(({ schema }) => field && schema.test(field.schema)) ?? {};
-  if (field?.after === undefined || setting === undefined) return undefined;
-  const amount = parseQuantity(field.after);
+  const ceiling = ceilings.find(({ schema }) => field && schema.test(field.schema));
+  if (field?.after === undefined || ceiling === undefined) return undefined;
+  const { setting, label } = ceiling;
+  const unit = 'unit' in ceiling ? ceiling.unit : '';
+  const amount = parseQuantity(field.after + unit);
   const isWithin = (limit: unknown) => amount !== undefined && amount <= (parseQuantity(limit) ?? -1n);
-  if (isWithin(field.before) || isWithin(guardrails[setting])) return undefined;
-  return { ...toViolation(field.id, field.after, `${guardrails[setting]} at most`), label };
+  if (isWithin(`${field.before}${unit}`) || isWithin(guardrails[setting])) return undefined;
+  return { ...toViolation(field.id, field.after + unit, `${guardrails[setting]} at most`), label };
 }

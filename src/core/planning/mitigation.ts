@@ -1,5 +1,7 @@
 // Changes that mitigate a fault and leave its cause in place, whichever action makes them.
 
+import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
+import type { FieldDiff } from '../../contracts/changes/change.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
@@ -68,6 +70,12 @@ function classifyStep(step: PlanStep | StepDraft): Mitigation | undefined {
   const { change } = step;
   if (change.action === 'ecs.redeploy') return 'restart';
   if (change.action === 'rds.grow-storage') return 'storage';
+  // More memory or time removes the cause, whereas more throughput is needed only while the load lasts.
+  const addsThroughput = ({ path, before, after }: FieldDiff) =>
+    Number(before) > 0 &&
+    Number(after) > Number(before) &&
+    findSetting(step.ref.kind, path).limits?.some((role) => role === 'throttles' || role === 'backlog');
+  if ('fields' in change) return change.fields.every(addsThroughput) ? 'capacity' : undefined;
   if (!('after' in change) || change.action === 'lambda.roll-back-alias') return undefined;
   const toSize = (size: number | { desired: number }) => (typeof size === 'number' ? size : size.desired);
   return toSize(change.before) > 0 && toSize(change.after) > toSize(change.before) ? 'capacity' : undefined;

@@ -25,7 +25,7 @@ const deploymentFile = {
   vpc: { subnetIds: ['subnet-1'], securityGroupIds: ['sg-1'] },
   clusters: [{ kind: 'eks', id: 'prod' }],
   awsRegions: [region],
-  awsActions: { 'dynamodb.restore-capacity': [`arn:aws:dynamodb:${region}:111122223333:table/${TableName}`] },
+  awsActions: { 'dynamodb.set-capacity': [`arn:aws:dynamodb:${region}:111122223333:table/${TableName}`] },
 };
 /** The timeout only detects hangs. */
 const waitOptions = { timeout: 600_000, interval: 5000 };

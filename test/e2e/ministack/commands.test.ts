@@ -143,15 +143,15 @@ async function createQueue(QueueName: string) {
 
 /** The first word of each name is the ID of the action. Each function is given a name for its resources. */
 const cases: Record<string, (name: string) => Promise<AwsStep[]>> = {
-  async 'lambda.restore-configuration'(name) {
+  async 'lambda.set-configuration'(name) {
     const { ref, misconfigure } = await createFunction(name);
     return planRestore(ref, misconfigure);
   },
-  async 'lambda.restore-concurrency'(FunctionName) {
+  async 'lambda.set-concurrency'(FunctionName) {
     const { lambda, ref } = await createFunction(FunctionName);
     return planRestore(ref, () => lambda.putFunctionConcurrency({ FunctionName, ReservedConcurrentExecutions: 1 }));
   },
-  async 'lambda.restore-event-source'(FunctionName) {
+  async 'lambda.set-event-source'(FunctionName) {
     const { lambda, ref } = await createFunction(FunctionName);
     const EventSourceArn = (await createQueue(FunctionName)).arn;
     const { UUID } = await lambda.createEventSourceMapping({ FunctionName, EventSourceArn });
@@ -193,7 +193,7 @@ const cases: Record<string, (name: string) => Promise<AwsStep[]>> = {
     });
     return planChange({ kind: awsKinds.database, name }, { action: 'rds.grow-storage', before: 20, after: 30 });
   },
-  async 'sqs.restore-settings'(name) {
+  async 'sqs.set-attributes'(name) {
     const [{ QueueUrl }, { arn }] = [await createQueue(name), await createQueue(`${name}-dead`)];
     const RedrivePolicy = JSON.stringify({ deadLetterTargetArn: arn, maxReceiveCount: '1' });
     const Attributes = { DelaySeconds: '900', RedrivePolicy };
@@ -201,7 +201,7 @@ const cases: Record<string, (name: string) => Promise<AwsStep[]>> = {
       new SQS(config()).setQueueAttributes({ QueueUrl, Attributes }),
     );
   },
-  async 'dynamodb.restore-capacity'(TableName) {
+  async 'dynamodb.set-capacity'(TableName) {
     const dynamoDb = new DynamoDB(config());
     const withWrites = (WriteCapacityUnits: number) => ({
       ProvisionedThroughput: { ReadCapacityUnits: 10, WriteCapacityUnits },

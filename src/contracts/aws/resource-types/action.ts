@@ -21,8 +21,8 @@ export const valueChanges = [
     before: z.string(),
     after: z.string(),
     /**
-     * Set if version `replaces` is deleted, so that `$LATEST` is published in its place. `$LATEST` may differ from the
-     * version that the alias serves only in `settings`.
+     * Set if `$LATEST` is published in place of version `replaces`, which is deleted or is an edit of the present one.
+     * `$LATEST` may differ from the version that the alias serves only in `settings`.
      */
     publish: z.strictObject({ replaces: z.string(), settings: z.array(z.string()) }).optional(),
   }),
@@ -34,12 +34,16 @@ export const valueChanges = [
 type ValueChange = z.infer<(typeof valueChanges)[number]>;
 
 /** Whether a change publishes a version. Its inverse only moves the alias back. */
-export const isPublishing = (change: ValueChange | RestoreChange): boolean =>
+export const isPublishing = (change: ValueChange | FieldsChange): boolean =>
   'alias' in change && change.publish?.replaces === change.after;
 
-/** The ID of an action that only gives settings their earlier values. It starts with the name of the service. */
-export type RestoreActionId = `${string}.restore-${string}` | 'ecs.roll-back';
-type RestoreChange = { action: RestoreActionId; fields: FieldDiff[] };
+/** The ID of an action whose change is a list of settings. It starts with the name of the service. */
+export type FieldActionId =
+  | 'dynamodb.set-capacity'
+  | 'ecs.roll-back'
+  | `lambda.set-${'concurrency' | 'configuration' | 'event-source'}`
+  | 'sqs.set-attributes';
+type FieldsChange = { action: FieldActionId; fields: FieldDiff[] };
 
 /** A resource as it was just read. */
 export interface ActionTarget {
@@ -113,7 +117,7 @@ export interface AwsAction<C> {
   listCommandCalls(change: C, target: RequestTarget): CommandCall[];
   /** Says in a clause why the change must not be sent now. The executor asks just before it writes. */
   findObstacle?(change: C, target: ActionTarget): string | undefined;
-  /** Divides the values to restore into changes. By default, they are the `fields` of one. */
+  /** Divides the values to write into changes. By default, they are the `fields` of one. */
   toChanges?(fields: FieldDiff[], target: ActionTarget): C[];
   /** For a change without `fields`: what a diff calls its value. */
   valueName?: string;
@@ -122,7 +126,7 @@ export interface AwsAction<C> {
 }
 
 /** The actions of a type, by their ID. */
-export type AwsActions = { [C in ValueChange | RestoreChange as C['action']]?: AwsAction<C> };
+export type AwsActions = { [C in ValueChange | FieldsChange as C['action']]?: AwsAction<C> };
 
 /** The requests that some actions build. With it, the compiler checks them against the SDK. */
 export type RequestOf<A extends Record<keyof A, { buildRequest(...args: never): AwsRequest }>> = ReturnType<

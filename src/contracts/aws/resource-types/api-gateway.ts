@@ -21,6 +21,7 @@ export const restApi: AwsResourceType = {
     'arn:*:apigateway:*::/restapis',
     'arn:*:apigateway:*::/restapis/*/resources',
     'arn:*:apigateway:*::/restapis/*/authorizers',
+    'arn:*:apigateway:*::/vpclinks',
   ],
   signals: {
     ...signals,

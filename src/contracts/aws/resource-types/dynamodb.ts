@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import type { FieldDiff } from '../../changes/change.ts';
 import {
   type ActionTarget,
@@ -13,7 +14,7 @@ import { type AwsResourceType, findAutoscaler, type Setting } from './resource-t
 
 /** The actions on a table. */
 export const tableActions = {
-  'dynamodb.restore-capacity': {
+  'dynamodb.set-capacity': {
     permissions: ['dynamodb:UpdateTable'],
     buildRequest: ({ fields }, { name, settings }) =>
       request('dynamodb', 'UpdateTable', { TableName: name, ...toCapacity(fields, settings) }),
@@ -42,15 +43,17 @@ function listConditions(fields: readonly FieldDiff[], settings: ActionTarget['se
   ];
 }
 
-const otherMode = 'the billing mode has changed';
+const otherMode = 'the billing mode has changed, or does not have this setting';
+const Units = z.int().min(1);
 const capacity: Setting = {
-  restoredBy: 'dynamodb.restore-capacity',
+  writtenBy: 'dynamodb.set-capacity',
   limits: ['throttles'],
   findObstacle: ({ before, after }, context) =>
     before === undefined || after === undefined ? otherMode : findAutoscaler(context),
 };
 const onDemandLimit: Setting = {
   ...capacity,
+  accepts: Units.optional(),
   findObstacle: (_, { settings }) => (settings.billingMode === 'PAY_PER_REQUEST' ? undefined : otherMode),
 };
 
@@ -77,13 +80,18 @@ export const table: AwsResourceType = {
     [/^Provisioned\w+Units$/, '/s'],
   ],
   settings: {
-    readCapacity: { ...capacity, caps: { ...reads, name: 'provisioned read capacity' } },
-    writeCapacity: { ...capacity, caps: { ...writes, name: 'provisioned write capacity' } },
+    readCapacity: { ...capacity, accepts: Units, caps: { ...reads, name: 'provisioned read capacity' } },
+    writeCapacity: { ...capacity, accepts: Units, caps: { ...writes, name: 'provisioned write capacity' } },
     /** The limits of an on-demand table. Absent without one. */
     maxReadRequestUnits: { ...onDemandLimit, caps: { ...reads, name: 'maximum read throughput' } },
     maxWriteRequestUnits: { ...onDemandLimit, caps: { ...writes, name: 'maximum write throughput' } },
     /** `[{ name, readCapacity, writeCapacity }]`. */
-    indexes: { ...capacity, partDimension: 'GlobalSecondaryIndexName' },
+    indexes: {
+      ...capacity,
+      isList: true,
+      fieldsAccept: { readCapacity: Units, writeCapacity: Units },
+      partDimension: 'GlobalSecondaryIndexName',
+    },
     billingMode: {},
     kmsKey: {},
   },

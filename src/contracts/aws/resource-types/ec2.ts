@@ -1,11 +1,7 @@
+import { z } from 'zod';
+import type { FieldDiff } from '../../changes/change.ts';
 import { type ActionTarget, type AwsActions, check, convert, equals, request } from './action.ts';
-import {
-  type AwsResourceType,
-  findAutoscaler,
-  findExcess,
-  type RestoreContext,
-  type Setting,
-} from './resource-type.ts';
+import { type AwsResourceType, findAutoscaler, findExcess, type Setting, type WriteContext } from './resource-type.ts';
 
 /** An EC2 instance. */
 export const instance: AwsResourceType = {
@@ -80,12 +76,16 @@ export const nodeGroupActions = {
 
 /** Rolling a larger size back terminates instances. */
 const size: Setting = {
-  restoredBy: 'autoscaling.set-size',
+  writtenBy: 'autoscaling.set-size',
   limits: ['capacity', 'usage', 'latency', 'backlog'],
   confirmRollback: true,
 };
-const findManager = ({ state }: RestoreContext) =>
+const findManager = ({ state }: WriteContext) =>
   'managedBy' in state && state.managedBy ? `${state.managedBy} manages its size` : undefined;
+
+/** A restore can lower the desired size together with the maximum. */
+const findSizeAbove = ({ after }: FieldDiff, { changed, settings }: WriteContext) =>
+  !changed && Number(after) < Number(settings.desiredCapacity) ? 'the desired size is higher' : undefined;
 
 /** An Auto Scaling group. */
 export const autoScalingGroup: AwsResourceType = {
@@ -103,7 +103,12 @@ export const autoScalingGroup: AwsResourceType = {
       ...size,
       findObstacle: (value, context) => findManager(context) ?? findAutoscaler(context) ?? findExcess(value, context),
     },
-    maxSize: { ...size, findObstacle: (value, context) => findManager(context) ?? findExcess(value, context) },
+    maxSize: {
+      ...size,
+      accepts: z.int().min(1),
+      findObstacle: (value, context) =>
+        findManager(context) ?? findSizeAbove(value, context) ?? findExcess(value, context),
+    },
     launchTemplate: { isIdentifier: true },
   },
   actions: groupActions,
@@ -120,4 +125,13 @@ export const nodeGroup: AwsResourceType = {
   actions: nodeGroupActions,
   reads: ['eks:DescribeNodegroup'],
   inspect: { command: 'eks describe-nodegroup --nodegroup-name', parentOption: '--cluster-name' },
+};
+
+/** A security group. Its name is its ID. Only a model reads it. */
+export const securityGroup: AwsResourceType = {
+  kind: 'AWS::EC2::SecurityGroup',
+  namespaces: [],
+  signals: {},
+  reads: ['ec2:DescribeSecurityGroups'],
+  inspect: { command: 'ec2 describe-security-groups --group-ids' },
 };

@@ -141,7 +141,7 @@ export const ecsService: AwsResourceType = {
   settings: {
     /** `FAMILY:REVISION`. */
     taskDefinition: {
-      restoredBy: 'ecs.roll-back',
+      writtenBy: 'ecs.roll-back',
       refersTo: 'task definition',
       isIdentifier: true,
       findOriginal: (_, state) => asService(state)?.copyOf,
@@ -159,7 +159,7 @@ export const ecsService: AwsResourceType = {
     /** The modes that are set to `host`, and the paths of the host that are mounted. */
     hostAccess: { detailOf: 'taskDefinition' },
     desiredCount: {
-      restoredBy: 'ecs.scale',
+      writtenBy: 'ecs.scale',
       findObstacle: (value, context) =>
         asService(context.state)?.isDaemon
           ? 'it runs one task per instance'

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import type { FieldDiff } from '../../changes/change.ts';
 import { awsKinds } from '../state.ts';
 import {
@@ -20,8 +21,10 @@ import type { AwsResourceType, Setting } from './resource-type.ts';
 const findAlias = (state: RequestTarget['state'], name: string | undefined) =>
   state.kind === awsKinds.function ? state.aliases?.find((alias) => alias.name === name) : undefined;
 
-/** The description of a version that Mendgate publishes, up to the number of the deleted one. */
+/** The description of a version that Mendgate publishes, up to the name of the one that it replaces. */
 export const copyDescription = 'Published by Mendgate in place of version ';
+/** Follows the number of a version, to name the one that Mendgate publishes with other settings. */
+export const editedSuffix = ' (edited)';
 /** How a CDK user keeps the versions that CloudFormation would delete. */
 export const retainVersions = 'currentVersionOptions: { removalPolicy: RemovalPolicy.RETAIN }';
 
@@ -35,7 +38,7 @@ export function findUnpublished(settings: ActionTarget['settings'], alias: strin
 
 /** The actions on a function. With `RevisionId`, Lambda rejects an update of what has changed since it was read. */
 export const functionActions = {
-  'lambda.restore-configuration': {
+  'lambda.set-configuration': {
     // Lambda reads a layer with the caller's permissions, so layers must be listed too.
     permissions: ['lambda:GetLayerVersion', 'lambda:UpdateFunctionConfiguration'],
     buildRequest: ({ fields }, { name, state, settings }) =>
@@ -51,7 +54,7 @@ export const functionActions = {
       ...editVariables(fields, name),
     ],
   },
-  'lambda.restore-concurrency': {
+  'lambda.set-concurrency': {
     permissions: ['lambda:DeleteFunctionConcurrency', 'lambda:PutFunctionConcurrency'],
     buildRequest({ fields }, { name: FunctionName }) {
       const limit = fields[0]?.after;
@@ -66,7 +69,7 @@ export const functionActions = {
       ),
     ],
   },
-  'lambda.restore-event-source': {
+  'lambda.set-event-source': {
     // The ARN of a mapping has only a random ID. It may invoke an alias of its function.
     permissions: (arns) => [
       {
@@ -76,7 +79,7 @@ export const functionActions = {
     ],
     toChanges: (fields) =>
       [...Map.groupBy(fields, getElementName).values()].map((group) => ({
-        action: 'lambda.restore-event-source',
+        action: 'lambda.set-event-source',
         fields: group,
       })),
     buildRequest: ({ fields }) => request('lambda', 'UpdateEventSourceMapping', toMapping(fields)),
@@ -133,26 +136,27 @@ export const functionActions = {
   },
 } satisfies AwsActions;
 
-const configuration: Setting = { restoredBy: 'lambda.restore-configuration', isVersioned: true };
+const configuration: Setting = { writtenBy: 'lambda.set-configuration', isVersioned: true };
 const entryPoint: Setting = {
   ...configuration,
-  findObstacle: (_, { changed }) => (changed.includes('code') ? 'the code changed with it' : undefined),
+  findObstacle: (_, { changed }) => (changed?.includes('code') ? 'the code changed with it' : undefined),
 };
 
 /** The settings that a published version has its own, immutable copy of. */
 const inVersion: Record<string, Setting> = {
   /** `[{ name, value }]`, as in a pod, so that it is masked and compared in the same way. */
-  env: { ...configuration, namesResources: true },
+  env: { ...configuration, namesResources: true, isList: true, fieldsAccept: { value: z.coerce.string().optional() } },
   handler: entryPoint,
   runtime: entryPoint,
   layers: { ...configuration, refersTo: 'layer' },
   timeout: {
     ...configuration,
+    accepts: z.int().min(1).max(900),
     limits: ['errors'],
     caps: { signal: 'Duration', scale: 1000, name: 'timeout', failures: 'Errors' },
   },
-  memorySize: { ...configuration, limits: ['errors', 'latency'] },
-  ephemeralStorage: { ...configuration, limits: ['errors'] },
+  memorySize: { ...configuration, accepts: z.int().min(128).max(10_240), limits: ['errors', 'latency'] },
+  ephemeralStorage: { ...configuration, accepts: z.int().min(512).max(10_240), limits: ['errors'] },
   /** The start of the code's hash. */
   code: { isVersioned: true, isIdentifier: true },
   role: {},
@@ -182,15 +186,17 @@ export const lambdaFunction: AwsResourceType = {
     ...inVersion,
     /** Absent without a limit. */
     reservedConcurrency: {
-      restoredBy: 'lambda.restore-concurrency',
-      findObstacle: ({ after }) => (after === 0 ? 'a limit of 0 stops the function' : undefined),
+      writtenBy: 'lambda.set-concurrency',
+      accepts: z.int().min(0).optional(),
+      findObstacle: ({ after }, { changed }) =>
+        changed && after === 0 ? 'a limit of 0 stops the function' : undefined,
       limits: ['throttles', 'backlog'],
       caps: { signal: 'ConcurrentExecutions', scale: 1, name: 'reserved concurrency', failures: 'Throttles' },
       controlsDelivery: true,
     },
     /** `[{ name, version }]`. */
     aliases: {
-      restoredBy: 'lambda.roll-back-alias',
+      writtenBy: 'lambda.roll-back-alias',
       refersTo: 'version',
       findOriginal(field, state) {
         const alias = findAlias(state, getElementName(field));
@@ -206,7 +212,14 @@ export const lambdaFunction: AwsResourceType = {
     published: { detailOf: 'aliases', namesResources: true },
     /** `[{ name, source, enabled, batchSize, batchingWindow, maximumConcurrency, filters }]`. The name is the UUID. */
     eventSources: {
-      restoredBy: 'lambda.restore-event-source',
+      writtenBy: 'lambda.set-event-source',
+      isList: true,
+      fieldsAccept: {
+        enabled: z.boolean(),
+        batchSize: z.int().min(1).max(10_000),
+        batchingWindow: z.int().min(0).max(300),
+        maximumConcurrency: z.int().min(2).max(1000).optional(),
+      },
       limits: ['backlog', 'work'],
       limitFields: ['enabled', 'batchSize', 'maximumConcurrency'],
       controlsDelivery: true,

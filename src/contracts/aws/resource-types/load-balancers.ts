@@ -39,3 +39,11 @@ export const loadBalancer: AwsResourceType = {
   },
   otherUnits: [[/^TargetResponseTime$/, 's']],
 };
+
+/** A listener with its rules. Its name is that of its load balancer, followed by `/ID`. Only a model reads it. */
+export const listener: AwsResourceType = {
+  kind: 'AWS::ElasticLoadBalancingV2::Listener',
+  namespaces: [],
+  signals: {},
+  reads: ['elasticloadbalancing:DescribeListeners', 'elasticloadbalancing:DescribeRules'],
+};

@@ -1,13 +1,14 @@
+import type { z } from 'zod';
 import type { FieldPath } from '../../changes/change.ts';
 import { httpApi, restApi } from './api-gateway.ts';
 import { logGroup, metricSource } from './cloudwatch.ts';
 import { table } from './dynamodb.ts';
-import { autoScalingGroup, instance, nodeGroup } from './ec2.ts';
+import { autoScalingGroup, instance, nodeGroup, securityGroup } from './ec2.ts';
 import { ecsService } from './ecs.ts';
 import { cache, cacheGroup } from './elasticache.ts';
 import { stream } from './kinesis.ts';
 import { lambdaFunction } from './lambda.ts';
-import { loadBalancer, targetGroup } from './load-balancers.ts';
+import { listener, loadBalancer, targetGroup } from './load-balancers.ts';
 import { searchDomain } from './opensearch.ts';
 import { database, databaseCluster, databaseProxy } from './rds.ts';
 import type { AwsResourceType, Setting } from './resource-type.ts';
@@ -21,6 +22,7 @@ export const awsResourceTypes: readonly AwsResourceType[] = [
   ecsService,
   targetGroup,
   loadBalancer,
+  listener,
   restApi,
   httpApi,
   queue,
@@ -37,6 +39,7 @@ export const awsResourceTypes: readonly AwsResourceType[] = [
   instance,
   autoScalingGroup,
   nodeGroup,
+  securityGroup,
   logGroup,
   metricSource,
 ];
@@ -48,3 +51,11 @@ export const findResourceType = (kind: string): AwsResourceType | undefined =>
 /** Returns the definition of the setting that a field is in. It is empty for an unknown one. */
 export const findSetting = (kind: string, [key]: FieldPath): Setting =>
   findResourceType(kind)?.settings?.[String(key)] ?? {};
+
+/** Returns the new values that a field can be set to, or undefined if it cannot be set. */
+export function findAccepted(kind: string, path: FieldPath): z.ZodType | undefined {
+  const { accepts, fieldsAccept = {}, isList } = findSetting(kind, path);
+  if (path.length === 1) return accepts;
+  const field = path.length === (isList ? 3 : 2) ? path.at(-1) : undefined;
+  return Object.entries(fieldsAccept).find(([name]) => name === field)?.[1];
+}

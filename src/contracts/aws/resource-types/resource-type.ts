@@ -1,3 +1,4 @@
+import type { z } from 'zod';
 import type { FieldDiff } from '../../changes/change.ts';
 import type { ActionTarget, AwsActions } from './action.ts';
 
@@ -37,32 +38,38 @@ export interface Signal {
   namespace?: string;
 }
 
-/** What decides whether an earlier value may be written. */
-export interface RestoreContext extends ActionTarget {
-  /** The settings that the recorded change has edited. */
-  changed: readonly string[];
+/** What decides whether a value may be written. */
+export interface WriteContext extends ActionTarget {
+  /** Set for an earlier value: the settings that the recorded change has edited. */
+  changed?: readonly string[];
   /** The guardrail `aws.maxSize`. */
   maxSize: number;
 }
 
 /** Says that an autoscaler would overwrite a value. An unknown answer counts as a policy. */
-export const findAutoscaler = ({ state }: RestoreContext): string | undefined =>
+export const findAutoscaler = ({ state }: WriteContext): string | undefined =>
   'hasTargetTracking' in state && state.hasTargetTracking === false
     ? undefined
     : 'a target tracking policy may set it again: change its limits instead';
 
 /** Says that a count would grow beyond the guardrail. */
-export const findExcess = ({ before, after }: FieldDiff, { maxSize }: RestoreContext): string | undefined =>
+export const findExcess = ({ before, after }: FieldDiff, { maxSize }: WriteContext): string | undefined =>
   Number(after) >= Number(before) && Number(after) > maxSize
     ? `${after} exceeds the guardrail aws.maxSize of ${maxSize}`
     : undefined;
 
 /** A top-level field of a resource's settings. */
 export interface Setting {
-  /** The opt-in action that can give it an earlier value. Without one, a change is only named. */
-  restoredBy?: keyof AwsActions;
+  /** The opt-in action that writes it. Without one, a change is only named. */
+  writtenBy?: keyof AwsActions;
+  /** The new values that it can be set to. Without this or `fieldsAccept`, it can only get an earlier value. */
+  accepts?: z.ZodType;
+  /** The same for the fields of an object, or of the elements of a list. */
+  fieldsAccept?: Readonly<Record<string, z.ZodType>>;
+  /** Set if `fieldsAccept` is about the named elements of a list. */
+  isList?: true;
   /** Says in a clause why a value must not be written. `before` is the present value. */
-  findObstacle?(value: FieldDiff, context: RestoreContext): string | undefined;
+  findObstacle?(value: FieldDiff, context: WriteContext): string | undefined;
   /** Set if rolling its restore back can do harm, so that a human confirms that. */
   confirmRollback?: true;
   /** Set if its values name something that can be deleted: what that is called. The adapter's `lookUp` finds it. */

@@ -1,10 +1,11 @@
+import { z } from 'zod';
 import type { FieldDiff } from '../../changes/change.ts';
 import { isRecord } from '../../common/json.ts';
 import { awsKinds } from '../state.ts';
 import { type AwsActions, type CommandCall, check, equals, type RequestTarget, request } from './action.ts';
 import type { AwsResourceType } from './resource-type.ts';
 
-const restoredBy = 'sqs.restore-settings';
+const writtenBy = 'sqs.set-attributes';
 
 /** A setting has the name of its attribute. An empty value removes it. */
 const toAttribute = ({ path: [key], after }: FieldDiff): [string, string] => [
@@ -25,7 +26,7 @@ function checkAttribute(field: FieldDiff, target: RequestTarget): CommandCall {
 
 /** The actions on a queue. */
 export const queueActions = {
-  [restoredBy]: {
+  [writtenBy]: {
     permissions: ['sqs:SetQueueAttributes'],
     buildRequest: ({ fields }, target) =>
       request('sqs', 'SetQueueAttributes', {
@@ -73,13 +74,23 @@ export const queue: AwsResourceType = {
   },
   otherUnits: [[/^SentMessageSize$/, 'bytes']],
   settings: {
-    visibilityTimeout: { restoredBy, limits: ['errors'], controlsDelivery: true },
-    delaySeconds: { restoredBy, controlsDelivery: true },
-    maximumMessageSize: { restoredBy, limits: ['errors'] },
+    visibilityTimeout: { writtenBy, accepts: z.int().min(0).max(43_200), limits: ['errors'], controlsDelivery: true },
+    delaySeconds: { writtenBy, accepts: z.int().min(0).max(900), controlsDelivery: true },
+    maximumMessageSize: { writtenBy, accepts: z.int().min(1024).max(1_048_576), limits: ['errors'] },
     /** A shorter period deletes messages. */
-    messageRetentionPeriod: { restoredBy, limits: ['work'], confirmRollback: true },
+    messageRetentionPeriod: {
+      writtenBy,
+      accepts: z.int().min(60).max(1_209_600),
+      limits: ['work'],
+      confirmRollback: true,
+    },
     /** `{ deadLetterTargetArn, maxReceiveCount }`. */
-    redrivePolicy: { restoredBy, namesResources: true, controlsDelivery: true },
+    redrivePolicy: {
+      writtenBy,
+      fieldsAccept: { maxReceiveCount: z.int().min(1).max(1000) },
+      namesResources: true,
+      controlsDelivery: true,
+    },
     policy: { controlsDelivery: true },
     kmsKey: { isIdentifier: true },
   },

@@ -37,23 +37,25 @@ export const redeployService = defineAwsAction('service', {
   },
 });
 
-/** Raises the desired count of an ECS service. */
+/** Sets the desired count of an ECS service. The safety check judges a lower one. */
 export const scaleService = defineAwsAction('service', {
   id: 'ecs.scale',
   title: 'Scale an ECS service',
   risk: 'medium',
-  params: Size,
+  params: z.strictObject({ desired: z.int().min(0) }),
   step: { effect: 'reversible', idempotent: true },
   build({ desired }, { ref: { namespace, name }, state }, limits) {
     if (state.isDaemon) return { refused: 'a daemon service runs one task per instance' };
     if (state.hasTargetTracking !== false)
       return { refused: 'a target tracking policy may revert the count: change its limits instead' };
-    if (isDeploying(state) || state.running < state.desired) return { refused: 'the service is still starting tasks' };
-    const refusal = checkGrowth(state.desired, desired, limits);
+    const isGrowth = desired >= state.desired;
+    if (isGrowth && (isDeploying(state) || state.running < state.desired))
+      return { refused: 'the service is still starting tasks' };
+    const refusal = isGrowth ? checkGrowth(state.desired, desired, limits) : undefined;
     if (refusal !== undefined) return refusal;
     return {
       title: `Scale ECS service ${namespace}/${name} from ${state.desired} to ${desired} tasks`,
-      solution: 'Raise the desired count. A scheduled or step scaling policy can change it again.',
+      solution: `${isGrowth ? 'Raise the desired count' : 'Stop the other tasks, with any work that they have not finished'}. A scheduled or step scaling policy can change the count again.`,
       change: { action: 'ecs.scale', before: state.desired, after: desired },
     };
   },

@@ -39,10 +39,9 @@ export function defineAwsAction<K extends keyof typeof awsKinds, P>(
       const draft = build(params, view, guardrails.aws);
       if ('refused' in draft) return draft;
       const { title, solution, change } = draft;
-      const drift = 'after' in change ? ' If infrastructure as code manages it, change it there too.' : '';
       return {
         title,
-        solution: `${solution} The resource is in account ${target.account}, ${target.region}.${drift}`,
+        solution: `${solution} ${describeLocation(target, 'after' in change)}`,
         diff: renderFields(target, listChangedValues(change)),
         blastRadius: { workloads: 1, replicas: countReplicas(change, view), services: [target.name] },
         verification: { type: 'aws' },
@@ -52,6 +51,10 @@ export function defineAwsAction<K extends keyof typeof awsKinds, P>(
     },
   };
 }
+
+/** Says where the resource is and, for a change of a value, what can overwrite that. */
+export const describeLocation = ({ account, region }: Resource, changesValue: boolean): string =>
+  `The resource is in account ${account}, ${region}.${changesValue ? ' If infrastructure as code manages it, change it there too.' : ''}`;
 
 /** Refuses to change a resource that could not be read. */
 export const refuseUnread = (target: Resource, { aws }: ActionContext['cluster']): ActionRefusal => ({

@@ -1,11 +1,17 @@
-// An alias serves an immutable version. If the earlier one is deleted, only a new version can bring its configuration back.
+// An alias serves an immutable version. Only a new version can give it a new setting, or that of a deleted version.
 
 import type { AwsChange } from '../../../contracts/aws/changes.ts';
 import { getElementName } from '../../../contracts/aws/resource-types/action.ts';
-import { findUnpublished } from '../../../contracts/aws/resource-types/lambda.ts';
+import { editedSuffix, findUnpublished } from '../../../contracts/aws/resource-types/lambda.ts';
+import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import { sum, toVersionSuffix } from '../../evidence/aws/metrics.ts';
 import type { AwsView } from '../../evidence/aws/view.ts';
-import type { ActionRefusal } from '../action.ts';
+import { isViewOf } from '../../evidence/aws/view.ts';
+import { toFieldId } from '../../evidence/changes/fields.ts';
+import type { ActionRefusal, AwsStepDraft } from '../action.ts';
+import { toAwsStep } from './define.ts';
 import { describeAbsent, getStatus } from './references.ts';
 
 /** How to undo a release whose alias cannot be moved back. */
@@ -47,5 +53,58 @@ export function planRepublication(
       publish: { replaces: version.name, settings },
     }),
     note: `Version ${version.name} is deleted, but its code is unchanged, so Mendgate restores its configuration, publishes that as a new version, and moves alias ${alias} to it.`,
+  };
+}
+
+/** Plans the step that brings new values of a function's settings to the callers of its alias, if they need one. */
+export function planPublication(
+  object: Resource,
+  view: AwsView,
+  values: readonly FieldDiff[],
+): { steps: AwsStepDraft[]; notes: string[] } | ActionRefusal {
+  const versioned = values.filter(({ path }) => findSetting(object.kind, path).isVersioned);
+  const aliases = isViewOf(view, 'function') && versioned.length > 0 ? (view.state.aliases ?? []) : [];
+  const published = aliases.filter(({ version }) => version !== '$LATEST');
+  const isInvoked = (suffix = '') => sum(view.metrics[`Invocations${suffix}`] ?? []) > 0;
+  const [alias, other] = published.filter(
+    ({ name, version, earlierVersions }) =>
+      !isInvoked() || [version, ...earlierVersions].some((item) => isInvoked(toVersionSuffix(name, item))),
+  );
+  const notes = published
+    .filter((item) => item !== alias)
+    .map(({ name }) => `Alias ${name}, which had no recent invocations, keeps its version and its settings.`);
+  if (alias === undefined) return { steps: [], notes };
+  const { name, version } = alias;
+  if (other !== undefined)
+    return { refused: `aliases ${name} and ${other.name} both serve versions: deploy the setting to the right one` };
+  if (alias.splitsTraffic)
+    return { refused: `alias ${name} is shifting traffic: wait for that deployment, or stop it` };
+  const unpublished = findUnpublished(view.settings ?? {}, name);
+  if (unpublished !== undefined)
+    return {
+      refused: `alias ${name} needs a new version, which would also release an edit of ${unpublished} in $LATEST`,
+    };
+  const publish = {
+    replaces: version + editedSuffix,
+    settings: [...new Set(versioned.map(({ path }) => String(path[0])))],
+  };
+  const step = toAwsStep(
+    object,
+    view,
+    { action: 'lambda.roll-back-alias', alias: name, before: version, after: publish.replaces, publish },
+    {
+      title: `Publish a version of ${object.name}, and move alias ${name} to it`,
+      effect: 'reversible',
+      idempotent: true,
+    },
+  );
+  // Nobody chooses this version. It has the same code, and differs only in the values of the step before it.
+  const fieldSources = { [toFieldId(['spec', 'aliases', { key: 'name', value: name }, 'version'])]: 'state' } as const;
+  return {
+    steps: [{ ...step, details: [], fieldSources }],
+    notes: [
+      `Alias ${name} serves version ${version}, so Mendgate publishes the same code with the new settings.`,
+      ...notes,
+    ],
   };
 }

@@ -1,14 +1,12 @@
-// Undoes a recorded change to AWS resources. Each setting names the opt-in action that may write it.
+// Undoes a recorded change to AWS resources. Each setting names the opt-in action that writes it.
 
-import { type AwsChange, getAwsAction, listChangedValues } from '../../../contracts/aws/changes.ts';
+import { type AwsChange, listChangedValues } from '../../../contracts/aws/changes.ts';
 import type { AwsReference, AwsSettings } from '../../../contracts/aws/evidence.ts';
-import type { ActionTarget } from '../../../contracts/aws/resource-types/action.ts';
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { labelFields } from '../../../contracts/changes/field-label.ts';
 import { describeDrift, type ReleasePart } from '../../../contracts/changes/revert.ts';
-import type { Json } from '../../../contracts/common/json.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { type AwsView, findAwsView } from '../../evidence/aws/view.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
@@ -17,10 +15,18 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { describeUndo, formatReleaseTitle } from '../changes/revert.ts';
-import { countReplicas, refuseUnread, toAwsStep } from './define.ts';
+import { countReplicas, refuseUnread } from './define.ts';
 import { renderFields } from './diff.ts';
 import { describeRedeploy, formatReference, getStatus, listChangeReferences } from './references.ts';
 import { planRepublication, type Republication } from './republish.ts';
+import {
+  groupIntoChanges,
+  type SettingsTarget,
+  selectWritten,
+  toSettingsStep,
+  toValue,
+  warnOfMaskedValues,
+} from './settings.ts';
 
 /** What undoing a change does to one resource. */
 interface Restore {
@@ -134,8 +140,7 @@ function listWarnings(steps: readonly AwsStepDraft[], stack: string | undefined)
   const drift = stack
     ? describeDrift(stack)
     : 'If CloudFormation or Terraform made the change, its next run can put it back: undo it there too.';
-  if (!steps.some(({ effect }) => effect === 'irreversible')) return [drift];
-  return ['A present value is masked, so Mendgate cannot write it again: save it before you approve.', drift];
+  return [...warnOfMaskedValues(steps), drift];
 }
 
 /** Drafts the restore of one resource. Each step narrows the changed fields down to those that may be written now. */
@@ -159,7 +164,8 @@ function draftPart(
   const { allowed, blocked } = selectAllowed(target, values, fields, context);
   const omitted = [...unwritable, ...blocked];
 
-  const changes = toChanges(target, allowed, republication);
+  const grouped = groupIntoChanges(target, allowed);
+  const changes = republication ? replaceAliasMove(target, allowed, grouped, republication) : grouped;
   if (changes.length === 0) return omit(omitted);
   return toRestore({ object, view, fields, allowed, republication }, changes, omitted);
 }
@@ -192,9 +198,6 @@ function toRestore(basis: RestoreBasis, changes: readonly AwsChange[], omitted: 
   };
 }
 
-/** A resource with its present state and settings. */
-type Target = Resource & ActionTarget;
-
 /** Separates the fields that an action can write from those that stay. */
 function selectWritable(object: Resource, fields: readonly FieldDiff[], stack: string | undefined) {
   // A detail, such as an image of a task definition, returns with its setting and so does not stay.
@@ -212,13 +215,13 @@ function selectWritable(object: Resource, fields: readonly FieldDiff[], stack: s
 
 /** Whether an action can write a field. Of the elements of a list, only variables are created and deleted. */
 function isWritable({ kind }: Resource, { path }: FieldDiff): boolean {
-  if (findSetting(kind, path).restoredBy === undefined) return false;
+  if (findSetting(kind, path).writtenBy === undefined) return false;
   const isWholeElement = typeof path.at(-1) !== 'string';
   return !isWholeElement || path[0] === 'env';
 }
 
 /** Lists the values that undo some recorded fields. In the result, `before` is the present value. */
-function listEarlierValues(target: Target, fields: readonly FieldDiff[]): FieldDiff[] | ActionRefusal {
+function listEarlierValues(target: SettingsTarget, fields: readonly FieldDiff[]): FieldDiff[] | ActionRefusal {
   const label = ({ path }: FieldDiff) => `${formatFieldPath(path)} of ${formatAwsRef(target)}`;
   const reverted = revertFields(target.settings, fields);
   if (reverted.is === 'overwritten')
@@ -235,7 +238,7 @@ function listEarlierValues(target: Target, fields: readonly FieldDiff[]): FieldD
 
 /** Asks the setting of each value whether it may be written now. `fields` are all that the change has edited. */
 function selectAllowed(
-  target: Target,
+  target: SettingsTarget,
   values: readonly FieldDiff[],
   fields: readonly FieldDiff[],
   { guardrails }: ActionContext,
@@ -249,20 +252,6 @@ function selectAllowed(
     else blocked.push(toOmission(target, value, obstacle));
   }
   return { allowed, blocked };
-}
-
-/** Groups values into the changes of the actions that restore them. */
-function toChanges(
-  target: Target,
-  values: readonly FieldDiff[],
-  republication: Republication | undefined,
-): AwsChange[] {
-  const byAction = Map.groupBy(values, ({ path }) => findSetting(target.kind, path).restoredBy);
-  const changes = [...byAction].flatMap(([action, fields]) => {
-    if (action === undefined) return [];
-    return getAwsAction(action).toChanges?.(fields, target) ?? ({ action, fields } as AwsChange);
-  });
-  return republication === undefined ? changes : replaceAliasMove(target, values, changes, republication);
 }
 
 /** Replaces the move of an alias to a deleted version with the publication of a new version, which comes last. */
@@ -289,12 +278,6 @@ const listDetails = ({ kind }: Resource, values: readonly FieldDiff[], fields: r
 const describeCopy = (reference: AwsReference): string =>
   `Because ${formatReference(reference)} is deregistered, Mendgate reads it from AWS and deploys an exact copy, which stays the latest revision of its family. The ARNs of the action must include that family.`;
 
-const toValue = (path: FieldPath, before: unknown, after: unknown): FieldDiff => ({
-  path,
-  ...(before !== undefined && { before: before as Json }),
-  ...(after !== undefined && { after: after as Json }),
-});
-
 /** Lists the values that differ between the present and the restored settings. */
 function listNewValues(current: AwsSettings, restored: AwsSettings): FieldDiff[] {
   const paths = [...listValuePaths(current), ...listValuePaths(restored)];
@@ -318,17 +301,9 @@ const isListOfNamedElements = (value: unknown): value is { name: string }[] =>
   Array.isArray(value) && value.every((item) => typeof asRecord(item).name === 'string');
 
 function toStep({ object, view, allowed, fields }: RestoreBasis, change: AwsChange): AwsStepDraft {
-  const getSetting = ({ path }: FieldDiff) => findSetting(object.kind, path);
-  const values =
-    'fields' in change ? change.fields : allowed.filter((value) => getSetting(value).restoredBy === change.action);
+  const values = selectWritten(object, change, allowed);
   const details = listDetails(object, values, fields);
-  // A rollback would have to write the present values, which it cannot do if one is masked.
-  const isPresentValueMasked = hasPlaceholder(listChangedValues(change));
-  const step = toAwsStep(object, view, change, {
-    title: `Restore ${labelFields(values)} of ${formatAwsRef(object)}`,
-    effect: isPresentValueMasked ? 'irreversible' : 'reversible',
-    idempotent: true,
-    ...(values.some((value) => getSetting(value).confirmRollback) && { confirmRollback: true }),
-  });
+  const title = `Restore ${labelFields(values)} of ${formatAwsRef(object)}`;
+  const step = toSettingsStep(object, view, change, { title, values });
   return { ...step, ...(details.length > 0 && { details }) };
 }

@@ -1,6 +1,6 @@
 import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
-import { restoreActions } from '../../../contracts/aws/changes.ts';
+import { fieldActions } from '../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Guardrails, WorkflowSettings } from '../../../contracts/config/settings.ts';
@@ -29,7 +29,7 @@ const actionIds = [
   sequenceActionId,
   commandActionId,
   undoActionId,
-  ...restoreActions,
+  ...fieldActions,
   ...ServiceFix.shape.action.options,
 ];
 

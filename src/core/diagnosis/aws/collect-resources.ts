@@ -79,7 +79,7 @@ export async function collectResource(
     return { resource: await collectMetricSource(collection, ref, [metric], 'related'), calls: [] };
   const description = await describe(collection, call);
   if (description === undefined) return undefined;
-  const { state, events, related, settings, revisions, logSources } = description;
+  const { state, events, related, settings, properties, revisions, logSources } = description;
   const measured = { ref, state, settings, metrics: await readSignals(collection, { ref, state }) };
   const signals = [measured, ...evidence.resources].map((item) => listMovedSignals({ ...item, evidence, at }));
   const past = findPastFailure(signals[0] ?? []);
@@ -96,6 +96,7 @@ export async function collectResource(
     related,
     calls: calls.map(({ ref, isFromLog }) => ({ ...ref, isFromLog })),
     settings: settings && maskSettings(ref.kind, settings, redactionKey),
+    properties: properties && maskSettings(ref.kind, properties, redactionKey),
     revisions: revisions?.map((item) => ({
       ...item,
       before: item.before && maskSettings(ref.kind, item.before, redactionKey),

@@ -25,5 +25,7 @@ export function listSuspectGroups(aws: AwsEvidence, at: Instant): TargetGroup[] 
   const failing = groups.filter(isGroupFailing);
   if (failing.length > 0) return sortBy(failing, (view) => findServerErrors(view)?.perMinute);
   const used = groups.filter(({ state }) => state.targets.length > 0);
+  // A Network Load Balancer measures no requests, so any of its groups can be the slow one.
+  if (used.some(({ state }) => state.loadBalancer?.startsWith('net/'))) return used;
   return sortBy(used, (view) => getLatest(view, 'TargetResponseTime')).slice(0, 1);
 }

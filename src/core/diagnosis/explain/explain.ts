@@ -44,6 +44,7 @@ import {
   type WorkloadFailure,
 } from './explanation.ts';
 import { explainByFailingDependency } from './failing-dependency.ts';
+import { explainByFunctionLimit } from './function-limits.ts';
 import { explainOverload } from './overload.ts';
 import { explainRefusedLogin } from './refused-login.ts';
 import { findRefutation } from './refute.ts';
@@ -80,6 +81,7 @@ const explainers: readonly ((failure: RunningFailure) => Explanations)[] = [
   forWorkloads(explainByNewClient),
   forWorkloads(explainOverload),
   explainBySaturation,
+  explainByFunctionLimit,
   explainBySilentConsumer,
   forWorkloads(explainByLostReadiness),
   forWorkloads(explainBySilentServer),
@@ -193,7 +195,8 @@ function buildHypotheses(
   };
   // What can be fixed on a relay is given up only for something that is known about the source.
   const isKnown = results.some((result) => result !== explanation || result.category !== 'unknown');
-  const isKept = (result: RuleResult) => results.length === 0 || (!isKnown && hasFixes(result.analysis));
+  const isKept = (result: RuleResult) =>
+    results.length === 0 || result.outlastsCause === true || (!isKnown && hasFixes(result.analysis));
   const kept = relays.flatMap((relay) => relay.results.filter(isKept).map((result) => toHypothesis(relay, result)));
   const [first, ...rest] = results;
   if (first === undefined) return kept;

@@ -1,5 +1,6 @@
 import { minSurgeFactor } from '../../evidence/aws/signals.ts';
 import { formatMetricValue } from '../../evidence/aws/units.ts';
+import { getField } from '../../evidence/changes/revert.ts';
 import { isRecognized } from '../../evidence/logs/pattern.ts';
 import { saturationPercent } from '../causes/aws/define.ts';
 import { overloaded } from '../causes/requests/registry.ts';
@@ -62,7 +63,7 @@ function explainThrottling(source: AwsComponent): Explanation | undefined {
   const { resource, signals } = source;
   const use = signals.find(({ failsAtLimit, ended }) => failsAtLimit && !ended);
   if (use?.limit === undefined || !isThrottled(source)) return undefined;
-  const { name, metric, value } = use.limit;
+  const { name, metric, path, value } = use.limit;
   const advice = `Raise the ${name} of ${resource.name}, or slow down the clients or jobs that use it up`;
   return {
     cause: overloaded,
@@ -73,7 +74,10 @@ function explainThrottling(source: AwsComponent): Explanation | undefined {
       ...quoteObservations(source, (item) => item.type === 'signal' && item.name === metric),
       ...quoteObservations(source, (item) => item.type === 'signal' && item.name !== metric),
     ].slice(0, maxSignals),
-    facts: { demandFactor: use.after > use.before ? Math.ceil(use.factor) : 1 },
+    facts: {
+      demandFactor: use.after > use.before ? Math.ceil(use.factor) : 1,
+      limit: { path, value: getField(source.view.settings, path) },
+    },
     recommendations: [{ id: 'escalate', message: advice }],
   };
 }

@@ -1,3 +1,4 @@
+import { adviseOnAwsAccess } from './aws-access.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-traits.ts';
 import type { Evidence } from '../../evidence/finding.ts';
@@ -40,7 +41,7 @@ export function describeSource(failure: RunningFailure): Explanation {
       ...(isWorkload(source) ? describeDependencies(failure, source) : []),
     ],
     facts: {},
-    recommendations: [{ id: 'escalate', message: advice }],
+    recommendations: [{ id: 'escalate', message: adviseOnAwsAccess(failure) ?? advice }],
   };
 }
 

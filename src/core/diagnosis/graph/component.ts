@@ -76,6 +76,8 @@ export interface RuleResult {
   symptoms?: readonly AnalysisResult[];
   /** Set if the rule also names another component that has a fault, of which this result is then an effect. */
   isEffect?: boolean;
+  /** Set if it is what a failure has left behind, so that it needs its own fix although that failure has ended. */
+  outlastsCause?: boolean | undefined;
   /** Set if nothing is known to use the broken part. */
   isLatent?: boolean;
   /** Set if the problem has lasted for more than a day. */

@@ -23,7 +23,7 @@ export function detectAwsCause(view: AwsView, onset: Onset): RuleResult | undefi
   for (const rule of awsCauses) {
     const detection = rule.detect(view);
     if (detection === undefined || !explainsAlert(rule, view, onset)) continue;
-    const { confidence, evidence, note, pastSummary, facts, advice } = detection;
+    const { confidence, evidence, note, pastSummary, facts, advice, outlastsCause } = detection;
     const analysis: AnalysisResult = {
       analyzer: rule.id,
       version: awsCausesVersion,
@@ -39,7 +39,7 @@ export function detectAwsCause(view: AwsView, onset: Onset): RuleResult | undefi
       recommendations: [{ id: 'escalate', message: advice }],
       failureStats: { restarts: 0, longestGapSeconds: 0 },
     };
-    return { analysis, category: rule.isSymptom ? 'symptom' : 'cause' };
+    return { analysis, category: rule.isSymptom ? 'symptom' : 'cause', outlastsCause };
   }
   return undefined;
 }

@@ -3,13 +3,15 @@
 import type { AwsResourceEvidence } from '../../../contracts/aws/evidence.ts';
 import { toRecords } from '../../../contracts/aws/resource-types/action.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
-import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
 import { buildMetricQuery, formatDimensions } from './metrics.ts';
 
 /** The most that one metric may reach. */
 export interface MetricLimit {
   /** The key of the metric in the evidence. */
   metric: string;
+  /** The setting that has it. */
+  path: FieldPath;
   /** What users call the limit. */
   name: string;
   /** In the unit of the metric. */
@@ -26,7 +28,9 @@ export function listLimits(resource: Pick<AwsResourceEvidence, 'ref' | 'state' |
     declared.flatMap(([key, { caps }]): MetricLimit[] => {
       const value = values[key];
       if (caps === undefined || typeof value !== 'number') return [];
-      return [{ metric: caps.signal, name: caps.name, value: value * caps.scale, failures: [caps.failures] }];
+      return [
+        { metric: caps.signal, path: [key], name: caps.name, value: value * caps.scale, failures: [caps.failures] },
+      ];
     });
   const whole = buildMetricQuery(ref, state, '', '');
   const ofParts = declared.flatMap(([key, { partDimension }]) => {
@@ -34,8 +38,9 @@ export function listLimits(resource: Pick<AwsResourceEvidence, 'ref' | 'state' |
     return toRecords(settings[key]).flatMap((part) => {
       const dimensions = { ...whole.dimensions, [partDimension]: String(part.name) };
       const toKey = (signal: string) => `${signal} (${formatDimensions({ ...whole, dimensions })})`;
-      return readLimits(part).map(({ metric, name, value, failures }) => ({
+      return readLimits(part).map(({ metric, path, name, value, failures }) => ({
         metric: toKey(metric),
+        path: [key, { key: 'name', value: String(part.name) }, ...path],
         name: `${name} (${part.name})`,
         value,
         // A part that is at its limit also fails the requests to the whole.

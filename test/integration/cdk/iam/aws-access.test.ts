@@ -46,7 +46,7 @@ const otherOptions = {
   awsExecutionErrors: false,
   awsActions: {
     'ecs.roll-back': [arn, role],
-    'lambda.restore-event-source': ['arn:aws:lambda:eu-west-1:111122223333:function:a'],
+    'lambda.set-event-source': ['arn:aws:lambda:eu-west-1:111122223333:function:a'],
   },
 };
 

@@ -94,8 +94,8 @@ test('makes one step for each action, and names what it never changes', () => {
     ),
   );
   expect(plan.steps).toMatchObject([
-    { effect: 'reversible', change: { action: 'lambda.restore-configuration', fields: { length: 3 } } },
-    { change: { action: 'lambda.restore-concurrency', fields: [{ before: 1 }] } },
+    { effect: 'reversible', change: { action: 'lambda.set-configuration', fields: { length: 3 } } },
+    { change: { action: 'lambda.set-concurrency', fields: [{ before: 1 }] } },
   ]);
   expect(plan.reverses?.omitted).toEqual([expect.stringMatching(/^role of/)]);
   expect(plan.isRestore).toBeUndefined();
@@ -232,7 +232,7 @@ describe('the update of a stack', () => {
   ])('is undone by publishing %s again, if the earlier version is deleted', ([name, own]) => {
     const plan = toPlan(undoMove({ ...withAlias([]), references: { 'table orders': 'active' } }, own));
     expect(plan.steps).toMatchObject([
-      { title: `Restore ${name} of Lambda Function orders`, change: { action: 'lambda.restore-configuration' } },
+      { title: `Restore ${name} of Lambda Function orders`, change: { action: 'lambda.set-configuration' } },
       {
         title: 'Restore the version of alias live of Lambda Function orders',
         change: { before: '3', publish: { replaces: '2' } },
@@ -300,7 +300,7 @@ test('a migration does not block the return to a task definition with the same i
 test('an action that is not enabled is left to a user, and its plan has no other variables', () => {
   const result = undo(lambda(), env({ OTHER: 'private', TABLE: 'orders' }), env({ OTHER: 'private', TABLE: 'x' }), []);
   expect(result).toMatchObject({
-    plan: { steps: [{ byUser: { reason: 'the action lambda.restore-configuration is not enabled' } }] },
+    plan: { steps: [{ byUser: { reason: 'the action lambda.set-configuration is not enabled' } }] },
   });
   expect(JSON.stringify(result)).not.toContain('private');
 });

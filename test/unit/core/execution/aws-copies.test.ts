@@ -186,7 +186,7 @@ describe('a deleted version', () => {
   test("of a layer is found, unless the layer is another account's", async () => {
     const after = [`${layer}:1`, `${layer}:2`, `${layer.replace(account, '999988887777')}:1`];
     const { lookUp } = await createFunction({
-      action: 'lambda.restore-configuration',
+      action: 'lambda.set-configuration',
       fields: [{ path: ['layers'], after }],
     });
     expect(await lookUp()).toEqual({ [`layer ${layer}:1`]: 'absent', [`layer ${layer}:2`]: 'active' });

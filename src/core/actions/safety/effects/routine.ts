@@ -13,7 +13,8 @@ import { isOpaqueKind } from './reserved.ts';
 /** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
 const capacityFields = [
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max))$/,
-  /^spec\.(?:allocatedStorageGiB|memorySize|reservedConcurrency)$/,
+  /^spec\.(?:allocatedStorageGiB|memorySize|ephemeralStorage|reservedConcurrency|eventSources\.\*\.maximumConcurrency)$/,
+  /^spec\.(?:(?:indexes\.\*\.)?(?:read|write)Capacity|max(?:Read|Write)RequestUnits)$/,
   /\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$/,
   /Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/,
 ];

@@ -73,6 +73,11 @@ const scaleDown: SafetyRule = {
           )
         : [],
     ),
+    ...effects.flatMap(({ resource, field }) =>
+      field?.schema === 'spec.reservedConcurrency' && field.after === '0'
+        ? adviseAgainst(`${resource.name} can then not be invoked at all`)
+        : [],
+    ),
     ...effects.flatMap(({ resource, field }) => {
       const isSize = field?.schema === 'spec.desiredCount' || field?.schema === 'spec.size.desired';
       if (!isSize || !(Number(field.after) < Number(field.before))) return [];

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { AwsActionId } from '../../../../contracts/aws/changes.ts';
+import type { AwsActionId, awsSetActionId } from '../../../../contracts/aws/changes.ts';
 import { type AwsKind, type AwsStateOf, awsKinds } from '../../../../contracts/aws/resources.ts';
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { addSeconds } from '../../../../contracts/common/time.ts';
@@ -28,6 +28,8 @@ export interface AwsDetection {
   pastSummary?: string | undefined;
   /** What a user should do. */
   advice: string;
+  /** Set if the failure that brought it about has ended, so that only its own fix removes it. */
+  outlastsCause?: boolean;
 }
 
 /** Tests the edit of one setting of a resource. */
@@ -64,9 +66,13 @@ interface AwsCauseDefinition<View, S extends FactSchemas> {
   /** Values that a plan depends on. They must be stable while the problem persists. */
   facts?: S;
   detect(view: View): (AwsDetection & WithFacts<NoInfer<S>>) | undefined;
-  /** With a fix, `detect` must not depend on logs or CloudTrail. */
-  fix?: { action: AwsActionId; derive(view: View, context: FixContext<Facts<NoInfer<S>>>): Derived };
-  /** Whether there is positive evidence that the problem is over. Required with `fix`. */
+  /** Set if `detect` depends on logs. A plan does not read them again, so only the alerts and metrics verify its fix. */
+  restsOnLogs?: true;
+  fix?: {
+    action: AwsActionId | typeof awsSetActionId;
+    derive(view: View, context: FixContext<Facts<NoInfer<S>>>): Derived;
+  };
+  /** Whether there is positive evidence that the problem is over. Required with `fix`, unless it rests on logs. */
   isRecovered?(view: View, facts: Facts<NoInfer<S>>): boolean;
 }
 
@@ -76,6 +82,7 @@ export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'summary' | 'fixe
   levels?: readonly string[];
   isSymptom?: true;
   failsClients?: true;
+  restsOnLogs?: true;
   isProducedBy?: EditTest | undefined;
   detect(view: AwsView): (AwsDetection & Pick<AnalysisResult, 'facts'>) | undefined;
   isRecovered(view: AwsView, facts: AnalysisResult['facts']): boolean;

@@ -5,6 +5,7 @@ import type { AwsStateOf } from '../../../../contracts/aws/resources.ts';
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
 import { formatMetricHistory, formatRecent, median } from '../../../evidence/aws/metrics.ts';
+import { listMovedSignals } from '../../../evidence/aws/signals.ts';
 import {
   type AwsView,
   findRecent,
@@ -130,6 +131,19 @@ const defineEventRule = (
 const sizeService = (view: AwsView<AwsStateOf<'service'>>, context: FixContext) =>
   sizeForCpu(view, view.state.desired, context) ?? restoreSize(view, 'RunningTasks', view.state.desired);
 
+const floodAdvice =
+  'Requests have risen by more than a plan adds. If they are not wanted, block or limit their source, as with a rate-based rule in AWS WAF';
+
+/** More tasks can absorb a rise of up to this factor, after at most two plans. */
+const floodFactor = 4;
+
+/** Whether an API, a load balancer or a target group in the evidence gets many times its usual requests. */
+const isFlooded = (view: AwsView): boolean =>
+  view.evidence.resources
+    .filter(({ ref }) => /^AWS::(?:ApiGateway|ElasticLoadBalancing)/.test(ref.kind))
+    .flatMap((entry) => listMovedSignals({ ...view, ...entry }))
+    .some(({ role, before, after, ended }) => role === 'traffic' && !ended && after >= floodFactor * before);
+
 const scaledToZero = defineAwsCause('service', {
   id: 'ecs.scaled-to-zero',
   title: 'ECS service is scaled to zero',
@@ -154,13 +168,22 @@ const cpuSaturated = defineAwsCause('service', {
   isProducedBy: canExhaust('cpu', 'desiredCount'),
   levels: ['CPUUtilization', 'CpuUtilized'],
   facts: { desired: z.number() },
-  fix: { action: 'ecs.scale', derive: sizeService },
+  fix: {
+    action: 'ecs.scale',
+    derive(view, context) {
+      const size = sizeService(view, context);
+      return size && isFlooded(view)
+        ? { ...size, reason: `A saturated CPU does not show how much more is needed. ${floodAdvice}.` }
+        : size;
+    },
+  },
   detect(view) {
     if (!isShortOfCpu(view)) return undefined;
+    const otherwise = isFlooded(view) ? floodAdvice : 'If the load has not grown, profile the application';
     return {
       confidence: 'likely',
       evidence: [describeTasks(view), `CPUUtilization: ${formatRecent(view, 'CPUUtilization')}`],
-      advice: 'Add tasks or raise the limit of the scaling policy. If the load has not grown, profile the application',
+      advice: `Add tasks or raise the limit of the scaling policy. ${otherwise}`,
       facts: { desired: view.state.desired },
     };
   },

@@ -1,6 +1,9 @@
+import { awsSetActionId } from '../../../../contracts/aws/changes.ts';
+import { canUseConcurrency, describeUsedMemory } from '../../../evidence/aws/functions.ts';
 import { sum } from '../../../evidence/aws/metrics.ts';
-import { type AwsView, findRecent, formatEvent, getRecent } from '../../../evidence/aws/view.ts';
+import { type AwsView, findRecent, formatEvent, getRecent, isSustained } from '../../../evidence/aws/view.ts';
 import { canExhaust, defineAwsCause, editsSetting } from './define.ts';
+import { raiseLimit } from './sizing.ts';
 
 type Calls = { total: number; errors: number };
 
@@ -20,6 +23,18 @@ const throttled = defineAwsCause('function', {
   isProducedBy: (field, view) =>
     canExhaust('reservedConcurrency', 'memorySize')(field, view) || editsSetting(field, 'eventSources'),
   levels: ['Throttles', 'ConcurrentExecutions'],
+  fix: {
+    action: awsSetActionId,
+    derive(view, context) {
+      // A limit of zero was set to stop the function, and a burst that is over needs no fix.
+      const { reservedConcurrency: value } = view.state;
+      if (!value || !isSustained(view, 'Throttles', (count) => count > 0) || !canUseConcurrency(view)) return undefined;
+      const fix = raiseLimit({ path: ['reservedConcurrency'], value }, context);
+      return fix && { ...fix, reason: `${fix.reason} Check that it was not set to protect what the function calls.` };
+    },
+  },
+  isRecovered: (view) =>
+    sum(getRecent(view, 'Throttles', 3)) === 0 && isSustained(view, 'Invocations', (count) => count > 0),
   detect(view) {
     const throttles = sum(getRecent(view, 'Throttles'));
     if (throttles === 0) return undefined;
@@ -46,6 +61,11 @@ const outOfMemory = defineAwsCause('function', {
   title: 'Lambda function runs out of memory',
   summary: 'needs more memory than it has',
   isProducedBy: (field, view) => canExhaust('memorySize')(field, view) || editsSetting(field, 'batchSize'),
+  restsOnLogs: true,
+  fix: {
+    action: awsSetActionId,
+    derive: ({ state }, context) => raiseLimit({ path: ['memorySize'], value: state.memoryMb }, context),
+  },
   detect(view) {
     const [line] = findRecent(view, 'logs', /OutOfMemory|heap out of memory|\bMemoryError/);
     const calls = countRecentCalls(view);
@@ -71,7 +91,10 @@ const timeout = defineAwsCause('function', {
       return undefined;
     return {
       confidence: 'likely',
-      evidence: [`${formatCalls(calls)}, and the longest reached the timeout of ${timeoutSeconds} s`],
+      evidence: [
+        `${formatCalls(calls)}, and the longest reached the timeout of ${timeoutSeconds} s`,
+        ...describeUsedMemory(view),
+      ],
       advice: 'Check the latency of what the function calls before you raise the timeout',
     };
   },

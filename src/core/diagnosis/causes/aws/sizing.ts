@@ -1,3 +1,7 @@
+import { z } from 'zod';
+import { findAccepted } from '../../../../contracts/aws/resource-types/registry.ts';
+import { type FieldPath, formatFieldPath } from '../../../../contracts/changes/change.ts';
+import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { median } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, getRecent } from '../../../evidence/aws/view.ts';
 import type { FixContext, FixValues } from '../fix.ts';
@@ -24,3 +28,23 @@ export function sizeForCpu(view: AwsView, current: number, { guardrails }: FixCo
     reason: `The same load would then use ${expected}% of the CPU instead of ${Math.round(cpu)}%.`,
   };
 }
+
+/** Raises a limit that is reached. What is needed beyond it cannot be measured, so it grows as far as the guardrails allow. */
+export function raiseLimit(
+  { path, value: from }: { path: FieldPath; value: number },
+  { analysis, guardrails }: FixContext,
+): FixValues | undefined {
+  const accepted = findAccepted(analysis.object.kind, path);
+  const { maximum = Infinity } = accepted ? z.toJSONSchema(accepted) : {};
+  const ceiling = path[0] === 'memorySize' ? toMebibytes(guardrails.maxMemoryLimit) : Infinity;
+  const value = Math.min(Math.ceil(from * guardrails.aws.maxGrowthFactor), maximum, ceiling);
+  if (value <= from) return undefined;
+  return {
+    params: { edits: [{ path: formatFieldPath(path), value, from }] },
+    source: 'calculation',
+    reason: `The present limit of ${from} is used up. A higher one can cost more.`,
+  };
+}
+
+const toMebibytes = (quantity: string): number =>
+  Math.floor(Number(parseQuantity(quantity)) / Number(parseQuantity('1Mi')));

@@ -1,7 +1,10 @@
 import * as z from 'zod';
 import { median, sum } from '../../../evidence/aws/metrics.ts';
 import { getAge, getTraffic, hasBacklog, isConsuming, type Queue } from '../../../evidence/aws/queues.ts';
-import { type AwsView, getLatest, getRecent, isSustained, listRelated } from '../../../evidence/aws/view.ts';
+import { getLatest, getRecent, isSustained, listRelated } from '../../../evidence/aws/view.ts';
+import { parseLogEntries } from '../../../evidence/logs/entries.ts';
+import { foldEntries } from '../../../evidence/logs/pattern.ts';
+import { hasKind, isServerFault, outageKinds } from '../../graph/error-kinds.ts';
 import type { FixValues } from '../fix.ts';
 import { defineAwsCause } from './define.ts';
 
@@ -18,12 +21,14 @@ const deadLetters = defineAwsCause('queue', {
   isSymptom: true,
   facts: { sourceQueues: z.array(z.string()) },
   fix: { action: 'sqs.redrive', derive: paceRedrive },
-  detect({ state: { visible, sourceQueues = [] } }) {
+  detect(view) {
+    const { visible, sourceQueues = [] } = view.state;
     if (sourceQueues.length === 0 || visible === 0) return undefined;
     return {
       confidence: 'confirmed',
       evidence: [`${visible} messages from ${sourceQueues.join(', ')} could not be processed`],
       advice: 'Find out why the consumer failed on these messages, and redrive them once it can process them',
+      outlastsCause: findEndedFailure(view) !== undefined,
       facts: { sourceQueues: sourceQueues.toSorted() },
     };
   },
@@ -102,20 +107,54 @@ const consumerSlow = defineAwsCause('queue', {
 /** The causes for queues. */
 export const sqsCauses = [deadLetters, consumerStopped, consumerFailing, consumerSlow];
 
-/** Requires an outage of the consumer. If only single messages failed, they would fail again. */
-function paceRedrive(view: AwsView): FixValues | undefined {
-  const sources = listRelated(view, 'queue');
-  const outage = sources.flatMap(({ metrics }) => {
+/** Fewer failed attempts in a row are those of single messages, which would fail again. */
+const minFailedAttempts = 10;
+
+/** The messages that a consumer received in one minute, and how many of them it did not finish. */
+type Attempts = { received: number; failed: number };
+
+const total = (minutes: readonly Attempts[], count: keyof Attempts): number =>
+  minutes.reduce((all, minute) => all + minute[count], 0);
+
+/** Finds the minutes in a row in which the consumer of a source queue failed most, if it has stopped failing since. */
+function findEndedFailure(view: Queue): Attempts[] | undefined {
+  const periods = listRelated(view, 'queue').flatMap(({ metrics }) => {
     const deleted = new Map(metrics.NumberOfMessagesDeleted?.map(({ at, value }) => [at, value]));
-    return (metrics.NumberOfMessagesReceived ?? []).filter(
-      ({ at, value }) => value >= 5 && (deleted.get(at) ?? 0) < value / 2,
+    const minutes = (metrics.NumberOfMessagesReceived ?? []).flatMap(({ at, value }) =>
+      value > 0 ? { received: value, failed: value - (deleted.get(at) ?? 0) } : [],
     );
+    const runs: Attempts[][] = [[]];
+    for (const minute of minutes)
+      if (minute.failed > 0) runs.at(-1)?.push(minute);
+      else runs.push([]);
+    // A message can be deleted in the minute after it was received, so the latest minutes need not be even.
+    const latest = minutes.slice(-3);
+    const failingNow = total(latest, 'failed') / latest.length;
+    return runs.filter((run) => run.length >= 2 && 2 * failingNow < total(run, 'failed') / run.length);
   });
-  if (outage.length < 2) return undefined;
+  const [worst] = periods.sort((a, b) => total(b, 'failed') - total(a, 'failed'));
+  // The failure must account for a good part of the dead letters.
+  return worst && total(worst, 'failed') >= Math.max(minFailedAttempts, view.state.visible / 10) ? worst : undefined;
+}
+
+/** Whether the functions that consume some queues logged errors, and none that a dependency can have caused. */
+function hasOnlyOwnErrors(sources: readonly Queue[]): boolean {
+  const logs = sources.flatMap((source) => listRelated(source, 'function')).flatMap(({ logs }) => logs);
+  const entries = logs.flatMap(({ at, message }) => parseLogEntries(message, at));
+  const errors = [...foldEntries(entries, { label: 'logs' }, true).values()];
+  return errors.length > 0 && !errors.some((error) => isServerFault(error) || hasKind(error, ...outageKinds));
+}
+
+function paceRedrive(view: Queue): FixValues | undefined {
+  const failure = findEndedFailure(view);
+  if (failure === undefined) return undefined;
+  const sources = listRelated(view, 'queue');
   const perMinute = Math.min(...sources.map((source) => median(getRecent(source, 'NumberOfMessagesDeleted')) ?? 0));
+  const share = total(failure, 'failed') / total(failure, 'received');
   return {
     params: { messagesPerSecond: Math.min(500, Math.max(1, Math.floor(perMinute / 60 / 2))) },
-    source: 'calculation',
-    reason: `The consumer failed on most messages for ${outage.length} minutes and now finishes ${perMinute} a minute.`,
+    // If the consumer's own code failed on some messages while it finished the others, their content may be at fault.
+    source: share < 0.5 && hasOnlyOwnErrors(sources) ? 'estimate' : 'calculation',
+    reason: `The consumer failed on ${Math.ceil(100 * share)}% of its attempts for ${failure.length} minutes, and now finishes ${perMinute} messages a minute.`,
   };
 }

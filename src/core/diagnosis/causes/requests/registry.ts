@@ -1,8 +1,11 @@
 // The causes that are found by localizing a failure on its request path. See `diagnosis/explain`.
 
 import * as z from 'zod';
+import { awsSetActionId } from '../../../../contracts/aws/changes.ts';
 import { awsKinds } from '../../../../contracts/aws/resources.ts';
+import { FieldPath } from '../../../../contracts/changes/change.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { raiseLimit } from '../aws/sizing.ts';
 import { type Cause, type CauseDefinition, defineCause, type FactSchemas } from '../cause.ts';
 import type { Fix } from '../fix.ts';
 import { addCapacity } from '../fixes/capacity.ts';
@@ -67,9 +70,13 @@ export const overloaded = defineLocalizedCause({
   title: 'Demand is higher than the workload can serve',
   summary: 'gets more work than it can do',
   explains: ['pod.probe-too-aggressive', 'workload.network-degraded'],
-  facts: { demandFactor: z.number() },
+  // `limit` is the setting of an AWS resource that is used up.
+  facts: { demandFactor: z.number(), limit: z.object({ path: FieldPath, value: z.number() }).optional() },
   recommendations: ['workload.scale', 'escalate'],
-  fixes: addCapacity,
+  fixes: [
+    ...addCapacity,
+    { action: awsSetActionId, derive: (context) => context.facts.limit && raiseLimit(context.facts.limit, context) },
+  ],
 });
 
 /** A ready workload has stopped doing its work. */

@@ -55,7 +55,7 @@ function failsBesideEarlierTasks({ view, errors, results }: AwsComponent, { diff
 
 /** A masked earlier value rules a plan out. */
 function canBeUndone({ view }: AwsComponent, { diff = [] }: StandingChange): boolean {
-  const writable = diff.filter((field) => getSetting(view, field).restoredBy);
+  const writable = diff.filter((field) => getSetting(view, field).writtenBy);
   return writable.length > 0 && !writable.some(({ before = null }) => hasPlaceholder(before));
 }
 

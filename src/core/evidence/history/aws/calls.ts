@@ -25,7 +25,7 @@ export const eksClusterKind = 'AWS::EKS::Cluster';
 /** The object under which Mendgate's own writes are stored. Their `target` is the resource. */
 export const ownWrites = { kind: 'AWS::Mendgate::Writes', name: 'own' };
 
-/** What resources use but Mendgate does not read, with the settings that name it. */
+/** What resources use but the rules do not read, with the settings that name it. */
 export const usedTypes = [
   { kind: roleKind, service: 'iam', parameter: 'role', settings: ['role', 'executionRole'] },
   { kind: 'AWS::EC2::SecurityGroup', service: 'ec2', parameter: 'group', settings: ['securityGroups'] },
@@ -61,6 +61,7 @@ function listObjects(write: AwsWrite): AwsRef[] {
   });
   const resources = awsResourceTypes
     .filter(({ reads }) => reads.some((action) => action.startsWith(`${service}:`)))
+    .filter(({ kind }) => !usedTypes.some((type) => type.kind === kind))
     .flatMap(({ kind, arn, inspect }) => {
       const parent = inspect?.parentOption && (clusters[0] ?? 'default');
       const named = findIdentifiers(write, getNoun(kind)).filter((value) => !value.startsWith('arn:'));
@@ -114,7 +115,7 @@ function listWrittenFields({ ref, change }: AwsStep, side: 'before' | 'after'): 
   if (!('after' in change)) return [];
   const value: Json = change[side];
   return Object.entries(findResourceType(ref.kind)?.settings ?? {})
-    .filter(([, { restoredBy }]) => restoredBy === change.action)
+    .filter(([, { writtenBy }]) => writtenBy === change.action)
     .flatMap(([key]) => (isRecord(value) ? Object.values(value) : [value]).map((after) => toField(key, after as Json)));
 }
 

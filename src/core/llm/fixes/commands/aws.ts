@@ -52,6 +52,13 @@ const equivalents: [form: RegExp, action: string][] = [
   [/^autoscaling set-desired-capacity /, 'autoscaling.set-size'],
   [/^eks update-nodegroup-config cluster-name nodegroup-name scaling-config$/, 'eks.set-node-group-size'],
   [/^lambda update-alias function-name function-version name$/, 'lambda.roll-back-alias'],
+  [
+    /^lambda update-function-configuration (?:ephemeral-storage )?function-name(?: memory-size)?(?: timeout)?$/,
+    'aws.set',
+  ],
+  [/^lambda (?:put|delete)-function-concurrency /, 'aws.set'],
+  [/^lambda update-event-source-mapping (?:(?:batch-size|(?:no-)?enabled|scaling-config) )+uuid$/, 'aws.set'],
+  [/^dynamodb update-table (?:on-demand|provisioned)-throughput table-name$/, 'aws.set'],
   [/^sqs start-message-move-task (?:max-\S+ )?source-arn$/, 'sqs.redrive'],
   [/^rds modify-db-instance allocated-storage (?:apply-immediately )?db-instance-identifier$/, 'rds.grow-storage'],
 ];

@@ -298,7 +298,7 @@ const places: Record<string, (name: string, source: ValueSource) => PlanInIncide
       {
         source,
         change: {
-          action: 'lambda.restore-configuration',
+          action: 'lambda.set-configuration',
           fields: [{ path: toVariable(name), before: '4', after: '8' }],
         },
       },

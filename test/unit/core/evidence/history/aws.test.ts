@@ -163,7 +163,7 @@ test("recognizes Mendgate's own write without CloudTrail, and not a user's right
   const { set, record, investigate, ports } = createAccount();
   set(orders, { timeout: 1 });
   await record();
-  const change = { action: 'lambda.restore-configuration', fields: [{ path: ['timeout'], before: 1, after: 30 }] };
+  const change = { action: 'lambda.set-configuration', fields: [{ path: ['timeout'], before: 1, after: 30 }] };
   const operation = { tenant, proposal: 'a'.repeat(20), id: 'id', isRollback: false, at: after(110) };
   await ports.store.write([
     createOwnWriteItem({ ref: { ...orders, ...location }, change } as unknown as AwsStep, operation),

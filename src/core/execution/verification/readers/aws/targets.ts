@@ -71,27 +71,41 @@ function readResource(
 ): TargetState {
   const [view, label] = [findAwsView(record, resource, startedAt), formatAwsRef(resource)];
   if (view === undefined) return { is: 'unknown', message: describeAwsGap(record) ?? `${label} was not read` };
+  // A service without tasks is otherwise never steady.
+  if (!isBeforeFix && isViewOf(view, 'service') && stopsService(proposal.plan, resource))
+    return view.state.running === 0 ? { is: 'passed' } : waitFor(view, label);
   const replacesTasks = restoresAwsState(proposal.plan) || findNewDeployment(view, startedAt)?.createdAt !== undefined;
   // Tasks can fail on the way to a healthy deployment. Each further failure starts the window again.
   if (replacesTasks && isSettled(view))
     return { is: 'passed', restarts: { [label]: findNewDeployment(view, startedAt)?.failed ?? 0 } };
   const failure = replacesTasks ? findFailedDeployment(view, startedAt) : findFailure(view);
   if (failure !== undefined && !isBeforeFix) return { is: 'failed', message: failure };
-  if (isSettled(view)) return { is: 'passed' };
-  return {
-    is: 'waiting',
-    message: `${label} has not settled yet`,
-    progress: measureProgress(view),
-    progressDeadlineSeconds,
-  };
+  return isSettled(view) ? { is: 'passed' } : waitFor(view, label);
 }
+
+const stopsService = ({ steps }: Plan, service: Resource): boolean =>
+  steps.some(
+    (step) =>
+      step.type === 'aws.change' &&
+      formatAwsRef(step.ref) === formatAwsRef(service) &&
+      step.change.action === 'ecs.scale' &&
+      step.change.after === 0,
+  );
+
+const waitFor = (view: AwsView, label: string): TargetState => ({
+  is: 'waiting',
+  message: `${label} has not settled yet`,
+  progress: measureProgress(view),
+  progressDeadlineSeconds,
+});
 
 /** No rule says what a revert, a runbook or an LLM's fix must achieve. The metrics and the alerts do. */
 function readCause(round: Round, record: ClusterStateRecord): Indicator | undefined {
   const { plan } = round.proposal;
   const [precondition] = plan.preconditions;
   const rule = precondition && getAwsCause(precondition.analyzer);
-  if (precondition === undefined || rule === undefined || plan.runbook || restoresAwsState(plan)) return undefined;
+  if (precondition === undefined || rule === undefined || rule.restsOnLogs || plan.runbook || restoresAwsState(plan))
+    return undefined;
   const label = formatAwsRef(plan.target);
   const definition: Definition = {
     id: 'cause',

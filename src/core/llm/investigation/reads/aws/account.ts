@@ -55,5 +55,7 @@ export async function openAwsScope(
 }
 
 /** A type without a state of its own is described under any name, also if its configuration cannot be read. */
-const isShownToExist = ({ state, related, metrics }: AwsResourceEvidence): boolean =>
-  state.kind !== 'Other' || Boolean(state.status) || [related, ...Object.values(metrics)].flat().length > 0;
+const isShownToExist = ({ state, properties, related, metrics }: AwsResourceEvidence): boolean =>
+  state.kind !== 'Other' ||
+  Boolean(state.status ?? properties) ||
+  [related, ...Object.values(metrics)].flat().length > 0;

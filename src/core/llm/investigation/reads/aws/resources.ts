@@ -149,6 +149,7 @@ function renderResource(
   const parts = [
     ...section('State:', listFields(state), 1500),
     ...section('Settings:', listFields(settings), 2500),
+    ...section('Properties:', listFields(resource.properties ?? {}), 5000),
     ...section('Links:', [...links, ...notes], 1500),
     ...section('Changes:', [...changes, ...changeGaps], 1500),
     ...section('Events:', events.map(formatEvent), 1200),
