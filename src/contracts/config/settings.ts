@@ -114,7 +114,7 @@ nameSchema({ DiagnosisSettings }, 'Limits for evidence collection.');
 export const Guardrails = z.strictObject({
   /** The factor by which a fix raises a memory limit if the peak usage is unknown. */
   memoryFactor: z.number().min(1).max(16),
-  /** The highest memory limit that a plan sets, as a Kubernetes quantity. */
+  /** The most memory that a plan gives a container or a Lambda function, as a Kubernetes quantity. */
   maxMemoryLimit: z.string().regex(/^\d+(\.\d+)?([kMGTPE]|[KMGTPE]i)?$/, 'must be a quantity, such as 8Gi or 500M'),
   /** Namespaces in which plans change nothing. */
   protectedNamespaces: z.array(z.string()),

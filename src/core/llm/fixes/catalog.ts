@@ -32,10 +32,10 @@ const operations =
   /^(?:object|change|pod|rollout)\.|^workload\.(?:set-resources|roll-back|restart|scale)$|^(?:pvc\.expand|job\.(?:recreate|delete|suspend)|node\.(?:un)?cordon)$/;
 
 /** Lists the actions that a model may call for an incident. A user runs those that Mendgate may not. */
-export const listOfferedActions = ({ clusterState, guardrails }: InvestigationSubject): Action[] =>
+export const listOfferedActions = ({ clusterState, awsTargets, guardrails }: InvestigationSubject): Action[] =>
   actions
     .filter(({ id, group }) => {
-      const hasAws = Boolean(clusterState.aws?.resources.length);
+      const hasAws = Boolean(clusterState.aws?.resources.length || awsTargets?.resources.length);
       if (id === revertActionIds.revert && hasAws) return true;
       return group === 'aws' ? hasAws : hasCluster(clusterState) && operations.test(id);
     })

@@ -1,16 +1,20 @@
 // A model can name any object that it may read. The rules have not collected every such object, so it is read here.
 
 import pMap from 'p-map';
+import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
+import { AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type EvidenceQuery, formatQuery, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import { isKnownKind, nameKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { ProposedFinding, ProposedStep } from '../../../contracts/llm/investigation.ts';
+import { isDescribable } from '../../diagnosis/aws/collect.ts';
 import { collectedKinds } from '../../diagnosis/collect/collect.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { createScopedReader, type ScopedReader, type ToolContext } from '../investigation/reads/reader.ts';
 import { isInReadScope } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
+import { isReachedInAws, resolveObject, toAwsRef } from './targets.ts';
 
 type NamedObject = ProposedFinding['object'];
 
@@ -19,6 +23,7 @@ export type OpenReader = () => ScopedReader | Promise<ScopedReader>;
 
 /** Each costs as many requests as a diagnosis. */
 const maxNamespaces = 3;
+const maxAwsResources = 4;
 const concurrency = 8;
 
 /** Lists the objects that the steps of a plan name. */
@@ -42,6 +47,33 @@ export function openLazily(open: () => ToolContext | Promise<ToolContext>): Open
  * @throws MendgateError if the cluster cannot be opened.
  */
 export async function readTargets(
+  subject: InvestigationSubject,
+  named: readonly NamedObject[],
+  open: OpenReader,
+): Promise<InvestigationSubject> {
+  const awsTargets = await readAwsTargets(subject, named.filter(isAwsResource), open);
+  const withObjects = await readClusterTargets(subject, named, open);
+  return awsTargets ? { ...withObjects, awsTargets } : withObjects;
+}
+
+/** Reads the AWS resources that the rules did not reach, or reached only through a log, which may name any Region. */
+async function readAwsTargets(
+  subject: InvestigationSubject,
+  named: readonly NamedObject[],
+  open: OpenReader,
+): Promise<AwsEvidence | undefined> {
+  const refs = named
+    .filter((object) => !isReachedInAws(resolveObject(object, subject), subject))
+    .flatMap((object) => AwsRef.safeParse(toAwsRef(object)).data ?? [])
+    .filter(isDescribable);
+  const scope = refs.length > 0 ? (await open()).context.aws : undefined;
+  if (scope === undefined) return undefined;
+  const distinct = [...new Map(refs.map((ref) => [formatAwsRef(ref), ref])).values()].slice(0, maxAwsResources);
+  const [first, ...others] = await Promise.all(distinct.map((ref) => scope.examine(ref)));
+  return first && { ...first, resources: [first, ...others].flatMap(({ resources }) => resources) };
+}
+
+async function readClusterTargets(
   subject: InvestigationSubject,
   named: readonly NamedObject[],
   open: OpenReader,

@@ -1,8 +1,11 @@
 // Which objects a model's fix may change, and which must recover.
 
+import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
+import type { AwsRef } from '../../../contracts/aws/resources.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import {
+  formatAwsLocation,
   formatResource,
   isApplicationResource,
   isAwsResource,
@@ -29,6 +32,7 @@ import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';
 import { parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
+import { parseRef } from '../investigation/reads/aws/resources.ts';
 import { findFocus } from '../investigation/reads/focus.ts';
 import { isInReadScope, ownsCluster } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
@@ -45,10 +49,18 @@ function toEvidence(record: ClusterStateRecord, added: readonly RecordedQuery[] 
 
 const getRuleEvidence = memoizeByObject((record: ClusterStateRecord) => toEvidence(record));
 
+/** Evidence is about one account and Region. That of the rules is in another if a log has led them there. */
+function addAwsTargets(collected: AwsEvidence | undefined, targets: AwsEvidence): AwsEvidence {
+  if (collected === undefined || formatAwsLocation(collected.subject) !== formatAwsLocation(targets.subject))
+    return targets;
+  return { ...collected, resources: [...targets.resources, ...collected.resources] };
+}
+
 /** The evidence with a plan's targets, and the objects in it that the alerts name. Cached, because a model may try many fixes. */
 export const getSurroundings = memoizeByObject(
-  ({ scope, resource, clusterState, targetReads }: InvestigationSubject) => {
-    const cluster = targetReads ? toEvidence(clusterState, targetReads) : getRuleEvidence(clusterState);
+  ({ scope, resource, clusterState, targetReads, awsTargets }: InvestigationSubject) => {
+    const record = awsTargets ? { ...clusterState, aws: addAwsTargets(clusterState.aws, awsTargets) } : clusterState;
+    const cluster = targetReads ? toEvidence(record, targetReads) : getRuleEvidence(record);
     const workloads = listWorkloadSummaries(cluster, scope.namespace).map(({ object }) => object);
     const all = [...workloads, ...listKnown(cluster, 'Service', scope.namespace)].map(toTarget);
     const isNamed = resource !== undefined && resource.kind !== 'Namespace';
@@ -63,16 +75,28 @@ export function findObject(cluster: ClusterState, target: Target): KubeObject | 
   return 'object' in found ? found.object : undefined;
 }
 
+/** Reads the name of an AWS resource. A model gives its parent either as the namespace or, as the tools do, in the name. */
+export const toAwsRef = ({ kind, namespace, name }: ProposedFinding['object']): AwsRef =>
+  namespace ? { kind, namespace, name } : parseRef({ kind, name });
+
+/** Whether the rules reached an AWS resource from the alert. A log does not count, because it is free text. */
+export const isReachedInAws = (target: Target, { clusterState }: InvestigationSubject): boolean => {
+  const view = findAwsView(clusterState, target);
+  return view !== undefined && !isKnownOnlyFromLog(view.evidence, target);
+};
+
 /** Completes an object that a model names. The account and Region of an AWS resource come from the evidence, or from a read. */
 export function resolveObject(
   { kind, namespace: given, name }: ProposedFinding['object'],
-  { scope, clusterState: { aws }, targetReads = [] }: InvestigationSubject,
+  { scope, clusterState: { aws }, targetReads = [], awsTargets }: InvestigationSubject,
   observations: readonly Observation[] = [],
 ): Resource {
   if (isAwsResource({ kind })) {
-    const collected = aws?.resources.map(({ ref }) => toAwsResource(aws, ref)) ?? [];
+    const collected = [awsTargets, aws].flatMap(
+      (item) => item?.resources.map(({ ref }) => toAwsResource(item, ref)) ?? [],
+    );
     const read = [...collected, ...observations.flatMap(({ resources = [] }) => resources)];
-    const label = formatAwsRef({ kind, name, namespace: given ?? undefined });
+    const label = formatAwsRef(toAwsRef({ kind, name, namespace: given }));
     return (
       read.find((item) => formatAwsRef(item) === label) ??
       // Only a parent tells services of the same name apart.
@@ -105,13 +129,11 @@ function findOtherKind({ kind, namespace, name }: Resource, reads: readonly Reco
 export function checkTarget(target: Target, subject: InvestigationSubject): string | undefined {
   const { scope, clusterState } = subject;
   const label = formatResource(target);
-  // A model can read any resource of the account, but change only those that the rules reached from the alert.
   if (isAwsResource(target)) {
-    if (findAwsView(clusterState, target) === undefined)
-      return `${label} is not in the evidence of the rules, so it cannot be the target of a step`;
-    // A log is free text, which must not widen the scope.
-    const isChosenByLog = clusterState.aws !== undefined && isKnownOnlyFromLog(clusterState.aws, target);
-    return isChosenByLog ? `only a log links ${label} to the incident` : undefined;
+    const wasRead = findAwsView({ aws: subject.awsTargets, at: clusterState.at }, target) !== undefined;
+    return wasRead || isReachedInAws(target, subject)
+      ? undefined
+      : `${label} could not be read in the incident's account and Region, so it cannot be the target of a step`;
   }
   const isInScope = target.namespace === undefined ? ownsCluster(scope) : isInReadScope(scope, target.namespace);
   return isInScope ? undefined : `${label} is outside the scope of the incident`;
@@ -135,7 +157,7 @@ function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
  * call, calls those too, names one of them, or is named by one.
  */
 export function isLinked(target: Target, subject: InvestigationSubject): boolean {
-  if (isAwsResource(target)) return true;
+  if (isAwsResource(target)) return isReachedInAws(target, subject);
   const { alerting } = getSurroundings(subject);
   const cluster = getRuleEvidence(subject.clusterState);
   const { workloads, others, path } = findFocus(cluster, subject);

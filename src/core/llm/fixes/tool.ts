@@ -1,7 +1,10 @@
 import * as z from 'zod';
+import { awsSetActionId } from '../../../contracts/aws/changes.ts';
+import { awsResourceTypes } from '../../../contracts/aws/resource-types/registry.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import { ProposedPlan } from '../../../contracts/llm/investigation.ts';
+import { listSettablePaths } from '../../actions/aws/set.ts';
 import { llmAnalyzer } from '../../diagnosis/llm-precondition.ts';
 import { createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -26,6 +29,12 @@ You can write numbers, words, arguments, lines of a file and fields of a custom 
 You cannot write a new image, identity, Secret reference or security setting. Put back its earlier value or line, remove its line or argument, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`. You can change RBAC and admission. Keep placeholders out of \`replace\` and \`value\`.
 change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods.`;
 
+const settable = awsResourceTypes.flatMap(({ kind }) => {
+  const paths = listSettablePaths(kind);
+  return paths.length === 0 ? [] : `${kind}: ${paths.join(', ')}`;
+});
+const awsNotes = `${awsSetActionId} gives settings new values, and removes one without \`value\`. Its paths are ${settable.join('; ')}. Any other setting, and an address, identity or security setting in a variable, can only be restored with change.revert. ecs.scale can also lower the count.`;
+
 /** Describes the fixes that a model may propose for an incident. */
 const describeFixes = (subject: InvestigationSubject): string =>
   [
@@ -34,6 +43,7 @@ const describeFixes = (subject: InvestigationSubject): string =>
     ...listOfferedActions(subject).map(formatSignature),
     ...(subject.runbooks ?? []).map(formatRunbookSignature),
     ...(hasCluster(subject.clusterState) ? [kubernetesNotes] : []),
+    ...(listOfferedActions(subject).some(({ id }) => id === awsSetActionId) ? [awsNotes] : []),
     ...describeCommands(subject),
   ].join('\n');
 

@@ -1,3 +1,4 @@
+import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ConnectionInfo } from '../../../contracts/connectors/request.ts';
@@ -18,6 +19,8 @@ export interface InvestigationSubject {
   clusterState: ClusterStateRecord;
   /** What was read to check a model's plan, because `clusterState` lacks its targets. It makes no name known. */
   targetReads?: readonly RecordedQuery[];
+  /** The same for AWS resources. They are all in the account and Region that the model may read. */
+  awsTargets?: AwsEvidence;
   /** The rule-based diagnosis of `clusterState`. */
   diagnosis: Diagnosis;
   /** The records of its findings. Their fixes are the candidate plans. */

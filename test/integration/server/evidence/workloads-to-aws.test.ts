@@ -195,7 +195,7 @@ describe('failing pods', () => {
   test.each([
     ['a setting', crashing({ DB_HOST: host }), true],
     ['only a log', crashing(), false],
-  ])('let a model change a database that %s names: %#', async (_, scenario, isAllowed) => {
+  ])('let a model change a database that %s names: %#', async (_, scenario, isLinked) => {
     const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
     const plan = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
     const model = await startScriptedServer(
@@ -203,9 +203,15 @@ describe('failing pods', () => {
     );
     onTestFinished(model.close);
     const operations = createDatabase({}, 'DB instance restarted');
-    const { status } = await investigate({ scenario, operations, overrides: { llm: createLocalLlm(model.env) } });
-    expect(status === 'waiting').toBe(isAllowed);
-    expect(JSON.stringify(model.requests).includes('only a log links')).toBe(!isAllowed);
+    const { status, diagnosis } = await investigate({
+      scenario,
+      operations,
+      overrides: { llm: createLocalLlm(model.env) },
+    });
+    expect(status).toBe('waiting');
+    // The approver confirms a target to which only a log leads.
+    const [action] = diagnosis?.findings.find(({ origin }) => origin === 'llm')?.actions ?? [];
+    expect(action?.needsConfirmation === true).toBe(!isLinked);
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
-import { editReport } from '../../../support/aws-report-edits.ts';
+import { editReport, respond } from '../../../support/aws-report-edits.ts';
 import { type Report, readReport, toFakeAccount } from '../../../support/aws-reports.ts';
 import { account, region } from '../../../support/fakes/fake-aws.ts';
 import { answerWith, buildFinding, readAgentInput, scriptAgent } from '../../../support/llm/agent-script.ts';
@@ -88,8 +88,19 @@ describe('a resource that the rules did not collect', () => {
     expect(run.server.errors).toEqual([]);
   });
 
-  test.each([null, workerObject])('cannot be changed (target %j)', async (target) => {
-    const plan = [{ action: 'ecs.redeploy', target, params: {} }];
+  test.each([null, workerObject])('is changed once the approver confirms it (target %j)', async (target) => {
+    const plan = [{ action: 'ecs.scale', target, params: { desired: 1 } }];
+    const run = await investigate(readHiddenWorker(), calls, { object: workerObject, quote: 'CPUUtilization', plan });
+    expect(run.incident.status).toBe('waiting');
+    expect(run.proposals[0]?.plan).toMatchObject({
+      steps: [{ ref: { ...workerObject, account, region }, change: { action: 'ecs.scale', after: 1 } }],
+      unlinked: [workerObject],
+      toConfirm: expect.arrayContaining([expect.stringMatching(/^Only .*jobs-worker/)]),
+    });
+  });
+
+  test('cannot be changed if it does not exist', async () => {
+    const plan = [{ action: 'ecs.redeploy', target: { ...workerObject, namespace: 'staging' }, params: {} }];
     const run = await investigate(readHiddenWorker(), calls, { object: workerObject, quote: 'CPUUtilization', plan });
     expect(run.getSent()).toContain('so it cannot be the target of a step');
     expect(run.finding).toMatchObject({ origin: 'llm', actions: [] });
@@ -119,6 +130,31 @@ describe('a resource that the rules did not collect', () => {
     expect(run.finding?.actions).toMatchObject([{ id: 'ecs.redeploy', target: workerObject }]);
     expect(run.incident.status).toBe('waiting');
   });
+});
+
+test('a security group and a listener are read with their rules', async () => {
+  const balancer = 'net/catalogue/a6f272c8e389bd8d';
+  const toArn = (resource: string) => `arn:aws:elasticloadbalancing:${region}:${account}:${resource}`;
+  const forward = { Type: 'forward', TargetGroupArn: toArn('targetgroup/search-api/4624258e54fa32f4') };
+  const listener = { ListenerArn: toArn(`listener/${balancer}/01`), Port: 443, DefaultActions: { member: forward } };
+  const group = { GroupId: 'sg-0a1b2c3d4e5f60718', SecurityGroupIngress: [{ FromPort: 5432, CidrIp: '10.1.0.0/16' }] };
+  const report = editReport(
+    'flood-behind-a-vpc-link',
+    respond('DescribeListeners', { Listeners: { member: listener } }),
+    respond('DescribeRules', { Rules: { member: { Priority: '7', IsDefault: false } } }),
+    respond('GetResource', { ResourceDescription: { Properties: JSON.stringify(group) } }),
+  );
+  const kind = 'AWS::ElasticLoadBalancingV2::Listener';
+  const run = await investigate(report, [
+    { tool: 'aws_find', kind },
+    { tool: 'aws_describe', kind, name: `${balancer}/01` },
+    { tool: 'aws_describe', kind: 'AWS::EC2::SecurityGroup', name: group.GroupId },
+  ]);
+  expect(run.listResults()).toEqual([
+    `${kind} ${balancer}/01`,
+    expect.stringMatching(/Port: 443.*"Priority":"7".*Related: \S+TargetGroup targetgroup\/search-api/s),
+    expect.stringMatching(/sg-0a1b2c3d4e5f60718.*5432.*10\.1\.0\.0\/16/s),
+  ]);
 });
 
 test('the error of a failed execution is read, masked', async () => {

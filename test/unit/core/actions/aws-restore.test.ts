@@ -80,8 +80,9 @@ describe('a submitted size, after a change from 10 tasks to 2', () => {
     expect(toPlan(submit(9))).toMatchObject({ sources: { desired: 'submitter' }, toConfirm: [expect.any(String)] });
   });
 
-  test('cannot be lower', () => {
-    expect(submit(1)).toEqual({ refused: expect.stringContaining('only adds capacity') });
+  test('is confirmed if it is lower, and dangerous if it is zero', () => {
+    expect(toPlan(submit(1))).toMatchObject({ toConfirm: [expect.stringContaining('change "2" to "1"')] });
+    expect(toPlan(submit(0)).warnings).toContainEqual(expect.objectContaining({ rule: 'scale-down', isDanger: true }));
   });
 });
 

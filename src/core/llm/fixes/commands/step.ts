@@ -124,8 +124,7 @@ function judgeCommand(command: ProposedCommand, context: CommandContext): Judgme
     return isAwsResource(ref)
       ? judgeAws(command.args, context)
       : {
-          refused:
-            'the target of an aws command must be an AWS resource in the evidence, which gives it its account and Region',
+          refused: 'the target of an aws command must be an AWS resource, which gives it its account and Region',
         };
   if (isAwsResource(ref) || !hasCluster(subject.clusterState))
     return { refused: `the target of a ${command.program} command must be in the incident's cluster` };

@@ -1,5 +1,6 @@
 import type { AwsEvidence, AwsResourceEvidence } from '../../../../../contracts/aws/evidence.ts';
 import type { AwsRef } from '../../../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../../../contracts/incidents/incident.ts';
@@ -51,7 +52,14 @@ export async function openAwsScope(
     if (found && isShownToExist(found.resource)) evidence.resources.push(found.resource);
     return (await addAwsChanges(ports, { ...record, aws: evidence }, { tenant, session })).aws ?? evidence;
   }
-  return { reader, location, examine };
+  // A model describes a resource, tries a plan for it, and then has its answer checked.
+  const examined = new Map<string, Promise<AwsEvidence>>();
+  function examineOnce(ref: AwsRef) {
+    const result = examined.get(formatAwsRef(ref)) ?? examine(ref);
+    examined.set(formatAwsRef(ref), result);
+    return result;
+  }
+  return { reader, location, examine: examineOnce };
 }
 
 /** A type without a state of its own is described under any name, also if its configuration cannot be read. */

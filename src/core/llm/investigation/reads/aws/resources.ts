@@ -105,7 +105,7 @@ export const createAwsDescribeTool = (context: ToolContext): AgentTool<ResourceI
     if (!collected && !isDescribable(ref)) return toNotice(from, 'It has no description. Use aws_metrics or aws_logs.');
     const evidence: AwsEvidence = collected
       ? { ...collected.evidence, subject: { ...ref, account, region }, gaps: [] }
-      : await scope.examine(ref);
+      : structuredClone(await scope.examine(ref));
     const clients = await findAwsClients({ account: scope.reader, evidence, at: subject.clusterState.at }, [ref]);
     const gaps = evidence.gaps.map(({ source, reason }) => `Not read: ${source}: ${reason}`);
     const resource = collected ?? evidence.resources[0];
