@@ -15,6 +15,7 @@ import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { type AwsStep, hasRollback } from '../../../src/contracts/remediation/step.ts';
 import { toAwsStep } from '../../../src/core/actions/aws/define.ts';
+import { setSettings } from '../../../src/core/actions/aws/set.ts';
 import { revertChange } from '../../../src/core/actions/changes/release.ts';
 import { collectAwsState } from '../../../src/core/diagnosis/aws/collect.ts';
 import { diffSettings } from '../../../src/core/evidence/aws/settings.ts';
@@ -65,6 +66,8 @@ function connect(endpoint: string, place: { account: string; region: string }) {
     /** The call is repeated while the resource is being updated, as the workflow does. */
     execute: (step: AwsStep) =>
       expect.poll(() => awsExecutor.execute(step, context), { timeout: 30_000 }).toMatchObject({ outcome: 'done' }),
+    rollBack: (step: AwsStep) =>
+      expect.poll(() => awsExecutor.rollBack(step, context), { timeout: 30_000 }).toMatchObject({ outcome: 'done' }),
     observe: (step: AwsStep, direction: 'forward' | 'rollback') =>
       awsExecutor.observe?.(step, { ...context, direction }),
     paste: (step: AwsStep, direction: 'forward' | 'rollback') =>
@@ -90,6 +93,22 @@ async function planRestore(ref: AwsRef, change: () => Promise<unknown>): Promise
   const draft = revertChange.build({ fields: diffSettings(before, after) }, { ...context, guardrails });
   if ('refused' in draft) expect.unreachable(draft.refused);
   return toSteps(draft, 'history').filter((step) => step.type === 'aws.change');
+}
+
+/** Plans the steps that give a function more memory, and a new variable. */
+async function planSet(name: string, hasAlias: boolean): Promise<AwsStep[]> {
+  const { lambda, ref } = await createFunction(name);
+  if (hasAlias) {
+    await lambda.publishVersion({ FunctionName: name });
+    await lambda.createAlias({ FunctionName: name, Name: 'live', FunctionVersion: '1' });
+  }
+  const edits = [
+    { path: 'memorySize', value: 256 },
+    { path: 'env[BATCH].value', value: 5 },
+  ];
+  const draft = setSettings.build({ edits }, { ...(await emulator().collect(ref)), guardrails });
+  if ('refused' in draft) expect.unreachable(draft.refused);
+  return toSteps(draft, 'submitter').filter((step) => step.type === 'aws.change');
 }
 
 const password = 'Zq81xLw0pTv4';
@@ -159,6 +178,8 @@ const cases: Record<string, (name: string) => Promise<AwsStep[]>> = {
     const limits = { BatchSize: 1, MaximumBatchingWindowInSeconds: 5, ScalingConfig: { MaximumConcurrency: 2 } };
     return planRestore(ref, () => lambda.updateEventSourceMapping({ UUID, Enabled: false, FilterCriteria, ...limits }));
   },
+  'lambda.set-configuration to new values': (name) => planSet(name, false),
+  'lambda.roll-back-alias to a version with new values': (name) => planSet(name, true),
   'lambda.roll-back-alias': (name) => release(name, false),
   'lambda.roll-back-alias to a deleted version': (name) => release(name, true),
   async 'ecs.roll-back'(name) {
@@ -262,6 +283,17 @@ for (const [name, setUp] of Object.entries(cases))
     }
     expect(await readState(last)).toEqual(before);
   });
+
+test('Mendgate gives the callers of an alias new values, and rolls them back', async () => {
+  const { execute, rollBack } = emulator();
+  const steps = await planSet('new-values', true);
+  const readServed = async () => (await readState(steps[0] ?? expect.unreachable())).settings;
+  const before = await readServed();
+  for (const step of steps) await execute(step);
+  expect(await readServed()).toMatchObject({ published: [{ name: 'live', memorySize: 256 }] });
+  for (const step of steps.toReversed()) await rollBack(step);
+  expect(await readServed()).toEqual(before);
+});
 
 test('a command does nothing in another account', async () => {
   const [step = expect.unreachable()] = (await cases['ecs.scale']?.('elsewhere')) ?? [];
