@@ -179,7 +179,7 @@ describe('a request through a private integration', () => {
       items: [{ connectionType: 'VPC_LINK', connectionId: 'k4x9ab', integrationUri: IntegrationUri }],
     }),
   ];
-  const decisive = /search-api.*CPU.*Count rose from 1,?200\/min to 14,?500\/min.*block/is;
+  const decisive = /search-api.*CPU.*12 times its usual requests.*block/s;
   const scale = /^ecs\.scale: .*search-api from 3 to 5 tasks$/;
 
   test.each<Case>([

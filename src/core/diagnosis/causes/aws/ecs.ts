@@ -6,6 +6,7 @@ import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
 import { formatMetricHistory, formatRecent, median } from '../../../evidence/aws/metrics.ts';
 import { listMovedSignals } from '../../../evidence/aws/signals.ts';
+import { formatMetricValue } from '../../../evidence/aws/units.ts';
 import {
   type AwsView,
   findRecent,
@@ -132,17 +133,24 @@ const sizeService = (view: AwsView<AwsStateOf<'service'>>, context: FixContext) 
   sizeForCpu(view, view.state.desired, context) ?? restoreSize(view, 'RunningTasks', view.state.desired);
 
 const floodAdvice =
-  'Requests have risen by more than a plan adds. If they are not wanted, block or limit their source, as with a rate-based rule in AWS WAF';
+  'If the new requests are not wanted, block or limit their source, as with a rate-based rule in AWS WAF';
 
-/** More tasks can absorb a rise of up to this factor, after at most two plans. */
+/** Ordinary peaks of demand stay below this multiple of the usual requests. */
 const floodFactor = 4;
 
-/** Whether an API, a load balancer or a target group in the evidence gets many times its usual requests. */
-const isFlooded = (view: AwsView): boolean =>
-  view.evidence.resources
+/** Describes the first API, load balancer or target group in the evidence that gets many times its usual requests. */
+function describeFlood(view: AwsView): string | undefined {
+  const entries = view.evidence.resources
     .filter(({ ref }) => /^AWS::(?:ApiGateway|ElasticLoadBalancing)/.test(ref.kind))
-    .flatMap((entry) => listMovedSignals({ ...view, ...entry }))
-    .some(({ role, before, after, ended }) => role === 'traffic' && !ended && after >= floodFactor * before);
+    .map((entry): AwsView => ({ ...view, ...entry }));
+  for (const entry of entries)
+    for (const { name, role, before, after, ended } of listMovedSignals(entry))
+      if (role === 'traffic' && !ended && before > 0 && after >= floodFactor * before) {
+        const [from, to] = [before, after].map((value) => formatMetricValue(entry, name, value));
+        return `${entry.ref.name} gets ${Math.round(after / before)} times its usual requests: ${name} rose from ${from} to ${to}`;
+      }
+  return undefined;
+}
 
 const scaledToZero = defineAwsCause('service', {
   id: 'ecs.scaled-to-zero',
@@ -172,17 +180,18 @@ const cpuSaturated = defineAwsCause('service', {
     action: 'ecs.scale',
     derive(view, context) {
       const size = sizeService(view, context);
-      return size && isFlooded(view)
+      return size && describeFlood(view)
         ? { ...size, reason: `A saturated CPU does not show how much more is needed. ${floodAdvice}.` }
         : size;
     },
   },
   detect(view) {
     if (!isShortOfCpu(view)) return undefined;
-    const otherwise = isFlooded(view) ? floodAdvice : 'If the load has not grown, profile the application';
+    const flood = describeFlood(view);
+    const otherwise = flood ? floodAdvice : 'If the load has not grown, profile the application';
     return {
       confidence: 'likely',
-      evidence: [describeTasks(view), `CPUUtilization: ${formatRecent(view, 'CPUUtilization')}`],
+      evidence: [flood ?? [], `CPUUtilization: ${formatRecent(view, 'CPUUtilization')}`, describeTasks(view)].flat(),
       advice: `Add tasks or raise the limit of the scaling policy. ${otherwise}`,
       facts: { desired: view.state.desired },
     };
