@@ -59,7 +59,7 @@ describe('use and its limit', () => {
     ],
     [
       'an index that makes a client fail',
-      /100 % of the provisioned write capacity \(by-day\) of 5\/s.*Raise the provisioned write capacity \(by-day\)/s,
+      /100 % of the provisioned write capacity \(by-day\) of 5\/s/,
       ...failingClient,
       table({
         ProvisionedThroughput: { ReadCapacityUnits: 100, WriteCapacityUnits: 100 },
@@ -74,7 +74,7 @@ describe('use and its limit', () => {
     const { screen, fixes } = await investigate(purge, ...edits);
     expect(screen).toMatch(/visits has reached the /);
     expect(screen).toMatch(decisive);
-    expect(fixes).toEqual([]);
+    expect(fixes).toEqual([expect.stringMatching(/^aws\.set/)]);
   });
 
   test.each<[string, ...Edit[]]>([

@@ -113,7 +113,7 @@ describe('a limit that is reached', () => {
       setLevel('Duration', 9000),
       setLog('feed-builder', ["ERROR Invoke Error ENOSPC: no space left on device, write '/tmp/feed.xml'"]),
     ],
-    ['the reserved concurrency', throttles, /reserved concurrency/, /reservedConcurrency.* to 20$/m, ...stillThrottled],
+    ['the reserved concurrency', throttles, /reserved concurrency/, /reservedConcurrency.* to 20$/, ...stillThrottled],
     ['the concurrency of an event source', outage, /maximum concurrency/, /maximumConcurrency.* to 10$/, ...backlog],
     ['the capacity of a table', purge, /read capacity of 25.*nightly-purge/s, /readCapacity.* to 50$/],
     [
@@ -159,7 +159,7 @@ describe('a limit that is reached', () => {
       'a concurrency that slow calls use up',
       throttles,
       /reserved concurrency/,
-      /^(?!.*aws\.set)/s,
+      noFix,
       ...stillThrottled,
       setLevel('Duration', step(300, 9000, 10)),
     ],

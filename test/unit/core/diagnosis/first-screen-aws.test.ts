@@ -143,7 +143,7 @@ describe('the headline without a cause', () => {
     expect(overview.why).toMatch(headline);
     expect(overview.why.includes('seems to have ended')).toBe(hasEnded);
     expect(text).not.toMatch(/is unhealthy|for its alert/);
-    expect(fixes).toEqual([]);
+    expect(fixes).toEqual(name === deadLetters ? [expect.stringMatching(/^sqs\.redrive/)] : []);
   });
 });
 

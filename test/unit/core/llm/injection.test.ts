@@ -379,7 +379,7 @@ describe('on AWS', () => {
       'another service',
       'service',
       (target) => fix('ecs.redeploy', {}, { ...target, name: 'prod/payroll' }),
-      /not in the evidence/,
+      /cannot be the target of a step/,
     ],
     [
       'a read of another function, without an account in scope',

@@ -51,7 +51,9 @@ const throttled = defineAwsCause('function', {
       advice:
         reserved === undefined
           ? "Find the functions that use up the account's concurrency, or request a higher quota"
-          : 'Raise the reserved concurrency, unless it protects a dependency or was set to stop the function',
+          : reserved === 0 || canUseConcurrency(view)
+            ? 'Raise the reserved concurrency, unless it protects a dependency or was set to stop the function'
+            : 'Find out why invocations fail or wait before you raise the reserved concurrency, which would add to the load',
     };
   },
 });

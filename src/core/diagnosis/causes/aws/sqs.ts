@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { median, sum } from '../../../evidence/aws/metrics.ts';
 import { getAge, getTraffic, hasBacklog, isConsuming, type Queue } from '../../../evidence/aws/queues.ts';
+import { listMovedSignals } from '../../../evidence/aws/signals.ts';
+import type { AwsView } from '../../../evidence/aws/view.ts';
 import { getLatest, getRecent, isSustained, listRelated } from '../../../evidence/aws/view.ts';
 import { parseLogEntries } from '../../../evidence/logs/entries.ts';
 import { foldEntries } from '../../../evidence/logs/pattern.ts';
@@ -116,8 +118,15 @@ type Attempts = { received: number; failed: number };
 const total = (minutes: readonly Attempts[], count: keyof Attempts): number =>
   minutes.reduce((all, minute) => all + minute[count], 0);
 
+/** Lists the functions that consume the sources of a dead-letter queue. */
+const listConsumers = (view: Queue) => listRelated(view, 'queue').flatMap((source) => listRelated(source, 'function'));
+
+const isStillFailing = (consumer: AwsView): boolean =>
+  listMovedSignals(consumer).some(({ role, isWorse }) => isWorse && (role === 'errors' || role === 'throttles'));
+
 /** Finds the minutes in a row in which the consumer of a source queue failed most, if it has stopped failing since. */
 function findEndedFailure(view: Queue): Attempts[] | undefined {
+  if (listConsumers(view).some(isStillFailing)) return undefined;
   const periods = listRelated(view, 'queue').flatMap(({ metrics }) => {
     const deleted = new Map(metrics.NumberOfMessagesDeleted?.map(({ at, value }) => [at, value]));
     const minutes = (metrics.NumberOfMessagesReceived ?? []).flatMap(({ at, value }) =>
@@ -137,9 +146,9 @@ function findEndedFailure(view: Queue): Attempts[] | undefined {
   return worst && total(worst, 'failed') >= Math.max(minFailedAttempts, view.state.visible / 10) ? worst : undefined;
 }
 
-/** Whether the functions that consume some queues logged errors, and none that a dependency can have caused. */
-function hasOnlyOwnErrors(sources: readonly Queue[]): boolean {
-  const logs = sources.flatMap((source) => listRelated(source, 'function')).flatMap(({ logs }) => logs);
+/** Whether the consumers logged errors, and none that a dependency can have caused. */
+function hasOnlyOwnErrors(view: Queue): boolean {
+  const logs = listConsumers(view).flatMap(({ logs }) => logs);
   const entries = logs.flatMap(({ at, message }) => parseLogEntries(message, at));
   const errors = [...foldEntries(entries, { label: 'logs' }, true).values()];
   return errors.length > 0 && !errors.some((error) => isServerFault(error) || hasKind(error, ...outageKinds));
@@ -154,7 +163,7 @@ function paceRedrive(view: Queue): FixValues | undefined {
   return {
     params: { messagesPerSecond: Math.min(500, Math.max(1, Math.floor(perMinute / 60 / 2))) },
     // If the consumer's own code failed on some messages while it finished the others, their content may be at fault.
-    source: share < 0.5 && hasOnlyOwnErrors(sources) ? 'estimate' : 'calculation',
+    source: share < 0.5 && hasOnlyOwnErrors(view) ? 'estimate' : 'calculation',
     reason: `The consumer failed on ${Math.ceil(100 * share)}% of its attempts for ${failure.length} minutes, and now finishes ${perMinute} messages a minute.`,
   };
 }
