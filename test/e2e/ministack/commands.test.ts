@@ -67,7 +67,7 @@ function connect(endpoint: string, place: { account: string; region: string }) {
     execute: (step: AwsStep) =>
       expect.poll(() => awsExecutor.execute(step, context), { timeout: 30_000 }).toMatchObject({ outcome: 'done' }),
     rollBack: (step: AwsStep) =>
-      expect.poll(() => awsExecutor.rollBack(step, context), { timeout: 30_000 }).toMatchObject({ outcome: 'done' }),
+      expect.poll(() => awsExecutor.rollBack?.(step, context), { timeout: 30_000 }).toMatchObject({ outcome: 'done' }),
     observe: (step: AwsStep, direction: 'forward' | 'rollback') =>
       awsExecutor.observe?.(step, { ...context, direction }),
     paste: (step: AwsStep, direction: 'forward' | 'rollback') =>
