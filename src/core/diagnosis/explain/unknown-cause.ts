@@ -1,4 +1,3 @@
-import { adviseOnAwsAccess } from './aws-access.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-traits.ts';
 import type { Evidence } from '../../evidence/finding.ts';
@@ -9,6 +8,7 @@ import { isAwsComponent } from '../graph/aws-component.ts';
 import { isCertainlyFailing, isFailing, isReported } from '../graph/component.ts';
 import { getMessage, hasKind } from '../graph/error-kinds.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
+import { adviseOnAwsAccess } from './aws-access.ts';
 import {
   describeEndedFailure,
   type Explanation,

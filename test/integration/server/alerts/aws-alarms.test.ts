@@ -65,7 +65,7 @@ async function start(
   if (hasAlarm) expect((await sendAlarm('ALARM')).status).toBe(202);
   const finish = () => server.until('the incident to end', () => findEndedIncident(server));
   const listInputs = (name: string) => calls.filter(({ operation }) => operation === name).map(({ input }) => input);
-  async function approve(beforeApproval = () => {}) {
+  async function approve(beforeApproval = () => {}, fields = {}) {
     const request = await server.until('an approval request', async () => {
       expect((await findEndedIncident(server))?.reason).toBeUndefined();
       return findPendingApproval(server);
@@ -74,7 +74,7 @@ async function start(
     beforeApproval();
     // A plan with high risk needs two approvers.
     for (const as of ['ada', 'bob'] as const)
-      await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } });
+      await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash, ...fields } });
     server.advance(1);
     await server.drain();
     expect((await findPendingApproval(server))?.id).not.toBe(request.id);
@@ -549,6 +549,61 @@ test('an empty target group is followed to the ECS service behind it', async () 
   await server.sendAlarm('OK');
   expect(await server.finish()).toMatchObject({ status: 'recovered' });
   expect(count).toBe(2);
+});
+
+test.each([
+  ['Errors', 'lambda.out-of-memory', { MemorySize: 256, ReservedConcurrentExecutions: 10 }],
+  ['Throttles', 'lambda.throttled', { MemorySize: 128, ReservedConcurrentExecutions: 20 }],
+])('the limit behind the %s of a function is raised', async (failures, pattern, limits) => {
+  const configuration = { FunctionArn: 'arn', Timeout: 3, MemorySize: 128, ReservedConcurrentExecutions: 10 };
+  let fixedAt = Infinity;
+  const update = (input: object) => {
+    fixedAt = Date.parse(server.now()) / 1000;
+    return Object.assign(configuration, input);
+  };
+  const event = { timestamp: Date.parse('2026-03-01T08:00:00Z'), message: 'Error Type: Runtime.OutOfMemory' };
+  const server = await start({
+    alarm: { namespace: 'AWS/Lambda', name: failures, dimensions: { FunctionName: 'orders' } },
+    metric: (name, time) =>
+      name === 'Invocations' ? 100 : name === failures && time > changedAt && time < fixedAt ? 40 : 0,
+    operations: {
+      'GET /functions/orders/configuration': () => configuration,
+      'GET /functions/orders/concurrency': () => configuration,
+      'GET /functions/orders/aliases': () => ({}),
+      'GET /event-source-mappings': () => ({}),
+      'PUT /functions/orders/configuration': update,
+      'PUT /functions/orders/concurrency': update,
+      FilterLogEvents: () => ({ events: failures === 'Errors' ? [event] : [] }),
+    },
+  });
+  expect(await server.approve()).toMatchObject({ pattern, action: { id: 'aws.set' } });
+  await server.sendAlarm('OK');
+  expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  expect(configuration).toMatchObject(limits);
+});
+
+test('a worker that only a model links to a database is stopped, and the fix is verified', async () => {
+  const object = { kind: awsKinds.service, namespace: 'prod', name: 'batch' };
+  const plan = [{ action: 'ecs.scale', target: null, params: { desired: 0 } }];
+  const model = await startScriptedServer(
+    scriptAgent([{ tool: 'aws_describe', kind: object.kind, name: 'prod/batch' }], (input) =>
+      answerWith(buildFinding(input, { object, plan }, 'desired: 4')),
+    ),
+  );
+  onTestFinished(model.close);
+  const database = createDatabase('CPUUtilization');
+  const service = { serviceArn: 'batch', status: 'ACTIVE', desiredCount: 4, runningCount: 4, deployments: [] };
+  const operations: Scenario['operations'] = {
+    ...database.operations,
+    DescribeServices: () => ({ services: [service] }),
+    ListTasks: () => ({}),
+    UpdateService: ({ desiredCount }) => Object.assign(service, { desiredCount, runningCount: desiredCount }),
+  };
+  const server = await start({ ...database, operations }, { overrides: { llm: createLocalLlm(model.env) } });
+  expect(await server.approve(undefined, { confirm: true })).toMatchObject({ unlinked: [object] });
+  await server.sendAlarm('OK');
+  expect(await server.finish()).toMatchObject({ status: expect.stringMatching(/recovered|mitigated/) });
+  expect(service.desiredCount).toBe(0);
 });
 
 test('a failing ECS release is rolled back to the task definition that last ran', async () => {

@@ -90,7 +90,10 @@ describe('a resource that the rules did not collect', () => {
 
   test.each([null, workerObject])('is changed once the approver confirms it (target %j)', async (target) => {
     const plan = [{ action: 'ecs.scale', target, params: { desired: 1 } }];
-    const run = await investigate(readHiddenWorker(), calls, { object: workerObject, quote: 'CPUUtilization', plan });
+    const report = readHiddenWorker();
+    // The stand-in would otherwise return the queue's alarm as that of a scaling policy too.
+    report.account.operations.DescribeAlarms = [];
+    const run = await investigate(report, calls, { object: workerObject, quote: 'CPUUtilization', plan });
     expect(run.incident.status).toBe('waiting');
     expect(run.proposals[0]?.plan).toMatchObject({
       steps: [{ ref: { ...workerObject, account, region }, change: { action: 'ecs.scale', after: 1 } }],
