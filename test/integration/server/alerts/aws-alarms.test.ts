@@ -11,10 +11,12 @@ import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { createLocalClusters } from '../../../../src/runtime/local/clusters.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
+import { readReport } from '../../../support/aws-reports.ts';
 import { account, type FakeAccount, region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
 import { answerWith, buildFinding, scriptAgent } from '../../../support/llm/agent-script.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { buildLogStore } from '../../../support/llm/source-clients.ts';
+import { startReportServer } from '../../../support/server/aws-report.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { findEndedIncident, findPendingApproval, webhookSecret } from '../../../support/server/test-server.ts';
@@ -580,6 +582,13 @@ test.each([
   await server.sendAlarm('OK');
   expect(await server.finish()).toMatchObject({ status: 'recovered' });
   expect(configuration).toMatchObject(limits);
+});
+
+test('a redrive is proposed although the first finding, an outage that has ended, has no fix', async () => {
+  const server = await startReportServer(readReport('dead-letters-after-an-outage'), { env: {} });
+  const { incident, proposals, overview } = await server.investigate();
+  expect(incident.status).toBe('waiting');
+  expect(proposals.map(({ plan }) => plan.action.id)).toEqual(['sqs.redrive']);
 });
 
 test('a worker that only a model links to a database is stopped, and the fix is verified', async () => {

@@ -225,7 +225,7 @@ describe('dead letters', () => {
     [
       'an outage that ended 35 minutes ago',
       outage,
-      /1840 messages/,
+      /503 Service Unavailable/,
       redrive,
       shift('[90,35]'),
       setLog('webhook-handler', [unavailable], 35),
