@@ -586,7 +586,7 @@ test.each([
 
 test('a redrive is proposed although the first finding, an outage that has ended, has no fix', async () => {
   const server = await startReportServer(readReport('dead-letters-after-an-outage'), { env: {} });
-  const { incident, proposals, overview } = await server.investigate();
+  const { incident, proposals } = await server.investigate();
   expect(incident.status).toBe('waiting');
   expect(proposals.map(({ plan }) => plan.action.id)).toEqual(['sqs.redrive']);
 });
