@@ -11,7 +11,7 @@ import {
   isAwsResource,
   type Resource,
 } from '../../../contracts/common/resource.ts';
-import { type ClusterStateRecord, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { ClusterStateRecord, RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { getKindGroup, getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';

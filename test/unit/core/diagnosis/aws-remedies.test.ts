@@ -189,7 +189,6 @@ describe('a request through a private integration', () => {
       flood,
       decisive,
       scale,
-      // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the syntax of API Gateway.
       ['"connectionId":"k4x9ab"', '"connectionId":"${stageVariables.link}"'],
     ],
     [
