@@ -85,9 +85,16 @@ test('a user follows an email on a phone, acknowledges a freeze, and runs the co
   await teammate.getByText(/^ada, at /).waitFor();
   expect(await getCommands(teammate).count()).toBe(0);
 
-  await server.runSteps(request);
   await getButton(page, 'I ran it').tap();
   await submitDialog(page, 'I ran it', { 'Output (optional)': 'deployment.apps/cart patched' });
+  // The command stays until the change arrives, but only for the user who has acknowledged the objection.
+  await server.drain();
+  for (const reader of [page, teammate]) await reader.getByText(/Mendgate is looking for it/).waitFor();
+  expect([await getCommands(page).count(), await getCommands(teammate).count()]).toEqual([1, 0]);
+  await inspect(teammate, 'unseen');
+
+  await server.runSteps(request);
+  await server.until('the change to be seen', async () => server.listEvents('execution_finished')[0]);
   await page.getByText('Run by ada.').waitFor();
   expect(await getCommands(page).count()).toBe(0);
   await inspect(page, 'done');
