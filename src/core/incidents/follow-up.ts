@@ -11,6 +11,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+import { loadRefusedWrites } from './collect/refused-writes.ts';
 import { canInvestigate, type FollowUp, type LlmHandover } from './llm-state.ts';
 
 /** The state of an execution is limited in size, and a reason can quote many objects. */
@@ -35,7 +36,10 @@ export async function planFollowUp(
   const hasNewState = remediations.some(
     (item) => item.outcome === 'kept' && ['finding', 'report'].includes(item.source.type) && !awaitsOtherFault(item),
   );
-  const hasObstacle = remediations.some((item) => findFailedWebhook(item.reason) !== undefined);
+  const hasObstacle = (await loadRefusedWrites(store, incident)).some(
+    ({ at, message }) =>
+      remediations.some(({ openedAt }) => openedAt <= at) && findFailedWebhook(message) !== undefined,
+  );
   if (
     !hasNewState &&
     !hasObstacle &&

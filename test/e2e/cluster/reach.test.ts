@@ -36,7 +36,10 @@ afterAll(async () => {
 
 async function startServer(script?: Script) {
   const model = script && (await startScriptedServer(script));
-  const server = await startClusterServer(controlPlane, model && { env: model.env });
+  const server = await startClusterServer(controlPlane, {
+    ...(model && { env: model.env }),
+    config: { workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } } },
+  });
   onTestFinished(async () => {
     await server.kill('SIGTERM');
     await model?.close();
