@@ -66,6 +66,10 @@ export const DatabaseActivity = z.discriminatedUnion('is', [
     settings: z.array(z.string()).optional(),
     /** What the server cannot show, and how to change that. */
     note: z.string().optional(),
+    /** The parts that are missing, each with the reason, such as `settings (timed out)`. */
+    unread: z.array(z.string()).optional(),
+    /** How long the server took to answer, if that was slow. */
+    slowSeconds: z.number().optional(),
   }),
   z.strictObject({ is: z.literal('full'), message: z.string() }),
 ]);
@@ -80,6 +84,10 @@ export const DatabaseRead = z.strictObject({
   ]),
 });
 export type DatabaseRead = z.infer<typeof DatabaseRead>;
+
+/** Whether a server answered promptly and completely. */
+export const isResponsive = ({ result }: DatabaseRead): boolean =>
+  result.is === 'read' && result.unread === undefined && result.slowSeconds === undefined;
 
 /** Names a database: `shop/postgres`, or its host. */
 export const formatDatabase = ({ service, host }: Omit<DatabaseIdentity, 'engine'>): string =>

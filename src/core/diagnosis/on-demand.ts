@@ -64,7 +64,7 @@ export async function collectForAlerts(
   const alerting = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
   const collected = await collectClusterState({ ...options, alerting });
   const path = findRequestPath(collected, { alerts });
-  const record = path ? await addPathEvidence(options, collected, path) : collected;
+  const record = path ? await addPathEvidence({ ...options, isAwaited: true }, collected, path) : collected;
   if (!hasLogStore(options.cluster.evidenceSources)) return record;
   return addAlertingPodLogs(options, record, listAlertingPods(alerts.filter(({ isResolved }) => !isResolved)));
 }

@@ -1,4 +1,4 @@
-import { connect, Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -32,9 +32,16 @@ await mariadb.sql(`${tables}; ${users.map((user) => `CREATE USER ${user} IDENTIF
 const { diagnosis: settings } = loadConfig(undefined);
 const patience = { timeout: 30_000, interval: 500 };
 
-function openSource(type: Engine, user = 'monitor') {
+function openSource(type: Engine, user = 'monitor', route: object = {}) {
   const { port, certificate: ca } = servers[type];
-  const options = { host: 'localhost', port, ca, service: 'shop/db', ...(type === 'postgres' && { database: 'shop' }) };
+  const options = {
+    host: 'localhost',
+    port,
+    ca,
+    ...route,
+    service: 'shop/db',
+    ...(type === 'postgres' && { database: 'shop' }),
+  };
   return createEvidenceClient(type, parseStoredConfig({ type, ...options }), {
     readCredential: async () => `${user}:${password}`,
   });
@@ -75,6 +82,38 @@ async function openSession(type: Engine, workload: keyof typeof addresses) {
   return { close, run: (text: string) => client.query(text).catch(() => undefined) };
 }
 
+/** Reads a server through a proxy that holds back the first request with some text, as an overloaded server would. */
+async function readSlowly(type: Engine, text: string, delayMs: number, seconds: number) {
+  const proxy = createServer((client) => {
+    const server = connect(servers[type].port, servers[type].host);
+    server.on('error', () => client.destroy()).pipe(client);
+    client.on('error', () => undefined).on('close', () => server.destroy());
+    let isHeld = false;
+    client.on('data', (data) => {
+      if (isHeld || !data.includes(text)) return void server.write(data);
+      isHeld = true;
+      setTimeout(() => server.write(data), delayMs).unref();
+    });
+  });
+  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void proxy.close());
+  const route = { host: '127.0.0.1', port: (proxy.address() as AddressInfo).port, tls: 'disable', ca: undefined };
+  return openSource(type, 'monitor', route).readDatabase?.({ budget: { calls: 1, bytes: 1e6, seconds } });
+}
+
+test('a statement that PostgreSQL cancels does not keep the later ones from running', async () => {
+  const { host, port, database, username: user, password } = postgres;
+  const owner = new pg.Client({ host, port, database, user, password });
+  await owner.connect();
+  onTestFinished(() => owner.end());
+  // The lock is on the view alone, which only the statements for limits and settings use.
+  await owner.query('BEGIN; ALTER VIEW pg_catalog.pg_roles OWNER TO monitor');
+  expect(await openSource('postgres').readDatabase?.({ budget: { calls: 1, bytes: 1e6, seconds: 15 } })).toMatchObject({
+    sessions: [{ state: 'idle in transaction' }],
+    unread: ['connection limits (timed out)', 'settings (timed out)'],
+  });
+});
+
 describe.each([
   {
     type: 'postgres',
@@ -114,6 +153,27 @@ describe.each([
     };
     expect(await read()).toMatchObject(expected);
   });
+
+  test('waits for a slow server, and keeps its clients if a later statement does not end in time', async () => {
+    await openSession(type, 'report');
+    const clients = expect.arrayContaining([expect.objectContaining({ address: addresses.report })]);
+    const [sessions, settings] = ['connectedSeconds', 'read_only'];
+    const [slow, partial] = await Promise.all([
+      readSlowly(type, sessions, 6000, 30),
+      readSlowly(type, settings, 60_000, 5),
+      expect(readSlowly(type, sessions, 60_000, 5)).rejects.toThrow(
+        'accepted a connection, but did not list its sessions within 5 s',
+      ),
+      expect(readSlowly(type, 'monitor', 60_000, 5)).rejects.toThrow('did not accept a connection within 5 s'),
+    ]);
+    expect(slow).toMatchObject({ clients, slowSeconds: expect.any(Number), readOnly: false });
+    expect(partial).toMatchObject({ clients, unread: ['settings (timed out)'] });
+  });
+
+  test('says that a server refuses connections', () =>
+    expect(
+      openSource(type, 'monitor', { port: 1 }).readDatabase?.({ budget: { calls: 1, bytes: 1e6, seconds: 15 } }),
+    ).rejects.toThrow('the server refuses connections'));
 
   test('follows a chain of row locks to its head', async () => {
     const update = (id: number) => `UPDATE orders SET card = '4111-1111' WHERE id = ${id}`;

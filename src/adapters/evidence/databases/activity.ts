@@ -1,5 +1,6 @@
+import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
-import { MendgateError } from '../../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import {
   type ConnectionLimit,
@@ -8,15 +9,20 @@ import {
   type DatabaseIdentity,
   DatabaseSession,
 } from '../../../contracts/diagnosis/databases.ts';
-import { Call } from '../../connectors/call.ts';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
+import { Call, LimitError } from '../../connectors/call.ts';
 import type { SqlServer } from '../../connectors/sql.ts';
 import { systemResolver } from '../../shared/outbound.ts';
 import { maskLiterals } from '../../shared/sql-literals.ts';
 import type { SourceContext } from '../source.ts';
 
 /** What one read may ask of a server. */
-export const bounds = { statementSeconds: 2, lockSeconds: 1, rows: 5000, statementLength: 500 };
-const callOptions = { readOnly: true, timeoutSeconds: 5, maxOutputBytes: 8_000_000 };
+export const bounds = { lockSeconds: 1, rows: 5000, statementLength: 500 };
+const maxOutputBytes = 8_000_000;
+/** Connections come and go, so a server that is full often has a free one a moment later. */
+const whileFull = { attempts: 5, pauseMs: 500 };
+/** A server that is not overloaded answers all statements in a fraction of this time. */
+const slowSeconds = 5;
 const maxSessions = 200;
 const maxClients = 100;
 const maxBlockers = 20;
@@ -47,26 +53,101 @@ export const SessionRow = z.object({
 });
 type SessionRow = z.infer<typeof SessionRow>;
 
-/** Runs one read within its limits of time and size, and closes its connection. It is never repeated. */
+type Activity = Extract<DatabaseActivity, { is: 'read' }>;
+
+/** One attempt to read a server. */
+export interface Reading {
+  username: string;
+  call: Call;
+  /** The server's own time limit for each statement, so that one slow statement leaves time for the others. */
+  statementSeconds: number;
+  /** Reads a part that the sessions are useful without. If that fails, the result says so, and this returns undefined. */
+  readPart<T>(part: string, read: () => Promise<T>): Promise<T | undefined>;
+}
+
+/**
+ * Runs one read within its limits of time and size, and closes its connection. It is repeated only if the server has
+ * no free connection.
+ *
+ * @param read - Calls `call.markSent` once the server has accepted the connection.
+ */
 export async function runRead(
   { readCredential, signal }: SourceContext,
-  read: (username: string, call: Call) => Promise<DatabaseActivity>,
+  { seconds }: SignalBudget,
+  read: (reading: Reading) => Promise<Activity>,
 ): Promise<DatabaseActivity> {
+  const startedAt = performance.now();
+  const getElapsedSeconds = () => (performance.now() - startedAt) / 1000;
   const [, username, password] = /^([^:]+):(.*)$/.exec((await readCredential?.()) ?? '') ?? [];
   if (username === undefined || password === undefined)
     throw new MendgateError('Unauthorized', 'it has no user and password', 'Give it the credential USER:PASSWORD.');
-  signal.throwIfAborted();
-  const call = new Call(callOptions, systemResolver);
-  call.secret = { type: 'password', password };
-  try {
-    return await Promise.race([call.stopped, read(username, call)]);
-  } catch (error) {
-    if (isServerFull(error)) return { is: 'full', message: normalizeLine(error.message, 200) };
-    // A name with several addresses fails with an error that has no message.
-    throw error instanceof AggregateError ? error.errors[0] : error;
-  } finally {
-    call.stop();
+  const statementSeconds = Math.ceil(seconds / 2);
+  for (let attempt = 1; ; attempt++) {
+    signal.throwIfAborted();
+    const waitedSeconds = getElapsedSeconds();
+    const call = new Call({ readOnly: true, timeoutSeconds: seconds - waitedSeconds, maxOutputBytes }, systemResolver);
+    call.secret = { type: 'password', password };
+    try {
+      const activity = await readParts({ username, call, statementSeconds }, read);
+      const answerSeconds = Math.round(getElapsedSeconds() - waitedSeconds);
+      return { ...activity, ...(answerSeconds >= slowSeconds && { slowSeconds: answerSeconds }) };
+    } catch (error) {
+      if (!isServerFull(error)) throw explainFailure(error, call, Math.round(getElapsedSeconds()));
+      if (attempt >= whileFull.attempts || getElapsedSeconds() > seconds / 2)
+        return { is: 'full', message: normalizeLine(error.message, 200) };
+    } finally {
+      call.stop();
+    }
+    await setTimeout(whileFull.pauseMs, undefined, { signal });
   }
+}
+
+/** Once an optional part has been started, the sessions have been read, so the end of the call no longer fails the read. */
+async function readParts(reading: Omit<Reading, 'readPart'>, read: (reading: Reading) => Promise<Activity>) {
+  const { call } = reading;
+  const unread: string[] = [];
+  let hasSessions = false;
+  async function readPart<T>(part: string, run: () => Promise<T>): Promise<T | undefined> {
+    hasSessions = true;
+    try {
+      call.signal.throwIfAborted();
+      return await Promise.race([call.stopped, run()]);
+    } catch (error) {
+      if (error instanceof MendgateError) throw error;
+      unread.push(`${part} (${isTimeout(error) ? 'timed out' : normalizeLine(toMendgateError(error).message, 200)})`);
+      return undefined;
+    }
+  }
+  const result = read({ ...reading, readPart });
+  const activity = await Promise.race([
+    result,
+    call.stopped.catch((error) => (hasSessions ? result : Promise.reject(error))),
+  ]);
+  return { ...activity, ...(unread.length > 0 && { unread }) };
+}
+
+/** The call's own time limit, PostgreSQL's limits for statements and locks, and those of MySQL and MariaDB. */
+function isTimeout(error: unknown): boolean {
+  const { code = '', errno = 0 } = error as { code?: string; errno?: number };
+  if (error instanceof LimitError) return error.message.startsWith('timed out');
+  return ['57014', '55P03'].includes(code) || [1205, 1969, 3024].includes(errno);
+}
+
+/** How far a read got says whether the server is down, unreachable or overloaded. */
+function explainFailure(error: unknown, { isSent }: Call, seconds: number): unknown {
+  // A name with several addresses fails with an error that has no message.
+  const cause = error instanceof AggregateError ? error.errors[0] : error;
+  if ((cause as { code?: string }).code === 'ECONNREFUSED')
+    return new MendgateError(
+      'Unavailable',
+      `the server refuses connections (${cause.message})`,
+      'Check that it is running, and that the source has its address.',
+    );
+  if (!isTimeout(cause)) return cause;
+  const [problem, hint] = isSent
+    ? ['accepted a connection, but did not list its sessions', 'It is probably overloaded.']
+    : ['did not accept a connection', 'It is overloaded, or Mendgate cannot reach it.'];
+  return new MendgateError('Unavailable', `the server ${problem} within ${seconds} s`, hint);
 }
 
 /** The limit of the monitoring user itself does not count. PostgreSQL reports it with the same code, from that routine. */
@@ -88,7 +169,7 @@ export function summarizeSessions(
   engine: DatabaseIdentity['engine'],
   rows: readonly SessionRow[],
   limits: ConnectionLimit[],
-): Extract<DatabaseActivity, { is: 'read' }> {
+): Activity {
   const blockers = new Set(rows.flatMap(({ blockedBy }) => blockedBy ?? []));
   const waiters = new Set(rows.flatMap(({ id, lock }) => (lock ? id : [])));
   const rank = ({ id, lock, state }: SessionRow) =>

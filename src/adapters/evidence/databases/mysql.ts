@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { ConnectionLimit } from '../../../contracts/diagnosis/databases.ts';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { createConnection, prepareSession } from '../../connectors/mysql.ts';
 import type { SourceContext } from '../source.ts';
 import { bounds, runRead, type ServerAddress, SessionRow, summarizeSessions, toMissingGrant } from './activity.ts';
@@ -63,10 +64,12 @@ const note =
 const isDenied = (error: unknown) => /^ER_(TABLE|SPECIFIC_)ACCESS_DENIED/.test((error as { code?: string }).code ?? '');
 
 /** Reads the sessions, locks, connection limits and settings of a MySQL or MariaDB server. */
-export const readMysql = (server: ServerAddress, context: SourceContext) =>
-  runRead(context, async (username, call) => {
+export const readMysql = (server: ServerAddress, context: SourceContext, budget: SignalBudget) =>
+  runRead(context, budget, async ({ username, call, statementSeconds, readPart }) => {
     const connection = createConnection({ ...server, username }, call);
-    await prepareSession(connection, call, bounds.statementSeconds);
+    await connection.promise().connect();
+    call.markSent();
+    await prepareSession(connection, call, statementSeconds);
     const query = async (text: string) => (await connection.promise().query(text))[0];
     const requireGrant = (grant: string) => (error: unknown) =>
       Promise.reject(isDenied(error) ? toMissingGrant(grant, username) : error);
@@ -79,15 +82,20 @@ export const readMysql = (server: ServerAddress, context: SourceContext) =>
     const readWaits = async (text: string, isNeeded: boolean) =>
       Waits.parse(await query(`${text} LIMIT ${isNeeded ? bounds.rows : 0}`));
     const locks = rows.flatMap(({ lock }) => lock ?? []);
-    const rowWaits = await readWaits(
-      rowWaitsQueries[version.includes('MariaDB') ? 'mariadb' : 'mysql'],
-      locks.includes(rowLock),
-    ).catch(requireGrant('SELECT ON performance_schema.data_lock_waits'));
+    const rowWaits = await readPart('holders of row locks', () =>
+      readWaits(rowWaitsQueries[version.includes('MariaDB') ? 'mariadb' : 'mysql'], locks.includes(rowLock)).catch(
+        requireGrant('SELECT ON performance_schema.data_lock_waits'),
+      ),
+    );
     const hasOtherWaits = locks.some((lock) => lock !== rowLock);
     const metadataWaits = hasPerformanceSchema
-      ? await readWaits(metadataWaitsQuery, hasOtherWaits).catch(() => undefined)
+      ? await readPart('holders of table locks', () =>
+          readWaits(metadataWaitsQuery, hasOtherWaits).catch((error) =>
+            isDenied(error) ? undefined : Promise.reject(error),
+          ),
+        )
       : undefined;
-    const waits = Map.groupBy([...rowWaits, ...(metadataWaits ?? [])], ({ waiter }) => waiter);
+    const waits = Map.groupBy([...(rowWaits ?? []), ...(metadataWaits ?? [])], ({ waiter }) => waiter);
     const sessions = rows.map((row) => ({
       ...row,
       blockedBy: waits.get(row.id)?.flatMap(({ blocker }) => (blocker === row.id ? [] : blocker)),
@@ -98,12 +106,13 @@ export const readMysql = (server: ServerAddress, context: SourceContext) =>
       { max, used: rows.length + 1 },
       ...users.flatMap(([user, { length }]) => (user ? { user, max: maxPerUser, used: length } : [])).slice(0, 50),
     ];
-    const settings = Variables.parse(await query(settingsQuery)).map((row) => `${row.Variable_name}=${row.Value}`);
-    const readOnly = settings.find((setting) => /read_only=(?!OFF)/.test(setting)) ?? false;
+    const configuration = await readPart('settings', async () => {
+      const settings = Variables.parse(await query(settingsQuery)).map((row) => `${row.Variable_name}=${row.Value}`);
+      return { settings, readOnly: settings.find((setting) => /read_only=(?!OFF)/.test(setting)) ?? (false as const) };
+    });
     return {
       ...summarizeSessions('mysql', sessions, limits),
-      readOnly,
-      settings,
+      ...configuration,
       ...(metadataWaits === undefined && { note }),
     };
   });

@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { createClient } from '../../connectors/postgres.ts';
 import type { SourceContext } from '../source.ts';
 import { bounds, runRead, type ServerAddress, SessionRow, summarizeSessions, toMissingGrant } from './activity.ts';
 
 /** With this search path, no function or view that a user has created can replace a built-in one. */
-const begin = `BEGIN READ ONLY; SET LOCAL search_path = pg_catalog, pg_temp;
-  SET LOCAL statement_timeout = '${bounds.statementSeconds}s'; SET LOCAL lock_timeout = '${bounds.lockSeconds}s'`;
+const begin = (statementSeconds: number) => `BEGIN READ ONLY; SET LOCAL search_path = pg_catalog, pg_temp;
+  SET LOCAL statement_timeout = '${statementSeconds}s'; SET LOCAL lock_timeout = '${bounds.lockSeconds}s'; SAVEPOINT part`;
 
 const grantQuery = `SELECT 1 WHERE pg_has_role('pg_read_all_stats', 'USAGE')`;
 
@@ -42,8 +43,19 @@ const settingsQuery = `
 /** Each call of `pg_blocking_pids` briefly locks the lock manager, so only the longest waits get one. */
 const maxTracedWaits = 50;
 
-/** The column `waitstart` exists from version 14. */
+/** It does not read the lock tables, which are slow on a busy server. `locksQuery` says more about each wait. */
 const sessionsQuery = `
+  SELECT pid AS id, host(client_addr) AS address, usename AS user, datname AS database, application_name AS application,
+    CASE WHEN state = 'idle' THEN state WHEN state LIKE 'idle in%' THEN 'idle in transaction' ELSE 'active' END AS state,
+    extract(epoch FROM now() - coalesce(xact_start, state_change)) AS seconds,
+    extract(epoch FROM now() - backend_start) AS "connectedSeconds",
+    extract(epoch FROM now() - query_start) AS "waitSeconds",
+    left(query, ${bounds.statementLength}) AS statement, CASE WHEN wait_event_type = 'Lock' THEN 'a lock' END AS lock
+  FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND backend_type IN ('client backend', 'autovacuum worker')
+  ORDER BY xact_start LIMIT ${bounds.rows}`;
+
+/** The column `waitstart` exists from version 14. */
+const locksQuery = `
   WITH waits AS (
     SELECT DISTINCT ON (pid) pid, mode || ' on ' || CASE
         WHEN locktype IN ('transactionid', 'tuple') THEN 'a row'
@@ -56,15 +68,10 @@ const sessionsQuery = `
     SELECT pid, pg_blocking_pids(pid) AS blockers
     FROM (SELECT pid FROM waits JOIN pg_stat_activity USING (pid) ORDER BY query_start LIMIT ${maxTracedWaits}) AS longest
   )
-  SELECT pid AS id, host(client_addr) AS address, usename AS user, datname AS database, application_name AS application,
-    CASE WHEN state = 'idle' THEN state WHEN state LIKE 'idle in%' THEN 'idle in transaction' ELSE 'active' END AS state,
-    extract(epoch FROM now() - coalesce(xact_start, state_change)) AS seconds,
-    extract(epoch FROM now() - backend_start) AS "connectedSeconds",
-    extract(epoch FROM now() - coalesce(wait_start, query_start)) AS "waitSeconds",
-    left(query, ${bounds.statementLength}) AS statement, lock, blockers AS "blockedBy"
-  FROM pg_stat_activity LEFT JOIN waits USING (pid) LEFT JOIN traced USING (pid)
-  WHERE pid <> pg_backend_pid() AND backend_type IN ('client backend', 'autovacuum worker')
-  ORDER BY xact_start LIMIT ${bounds.rows}`;
+  SELECT pid AS id, lock, blockers AS "blockedBy",
+    extract(epoch FROM now() - coalesce(wait_start, query_start)) AS "waitSeconds"
+  FROM waits JOIN pg_stat_activity USING (pid) LEFT JOIN traced USING (pid) LIMIT ${bounds.rows}`;
+const Locks = z.array(SessionRow.pick({ id: true, lock: true, blockedBy: true, waitSeconds: true }));
 
 const name = z
   .string()
@@ -74,17 +81,33 @@ const Limits = z.array(z.object({ user: name, database: name, max: z.number(), u
 const ReadOnly = z.tuple([z.object({ reason: name })]);
 const Settings = z.array(z.object({ setting: z.string() }).transform(({ setting }) => setting));
 
-/** Reads the sessions, locks, connection limits and settings of a PostgreSQL server. */
-export const readPostgres = (server: ServerAddress, context: SourceContext) =>
-  runRead(context, async (username, call) => {
+/** Reads the sessions, connection limits, locks and settings of a PostgreSQL server, in that order. */
+export const readPostgres = (server: ServerAddress, context: SourceContext, budget: SignalBudget) =>
+  runRead(context, budget, async ({ username, call, statementSeconds, readPart }) => {
     const client = createClient({ ...server, username }, call);
     await client.connect();
-    await client.query(begin);
-    const query = async (text: string) => (await client.query(text)).rows;
+    call.markSent();
+    await client.query(begin(statementSeconds));
+    const query = (text: string) =>
+      client.query(text).then(
+        ({ rows }) => rows,
+        async (error) => {
+          // After an error, the server would refuse the remaining statements of the transaction.
+          await client.query('ROLLBACK TO part');
+          throw error;
+        },
+      );
     if ((await query(grantQuery)).length === 0) throw toMissingGrant('pg_read_all_stats', username);
-    const limits = Limits.parse(await query(limitsQuery));
-    const [{ reason }] = ReadOnly.parse(await query(readOnlyQuery));
-    const settings = Settings.parse(await query(settingsQuery));
     const rows = z.array(SessionRow).parse(await query(sessionsQuery));
-    return { ...summarizeSessions('postgres', rows, limits), readOnly: reason ?? false, settings };
+    const limits = await readPart('connection limits', async () => Limits.parse(await query(limitsQuery)));
+    const locks = rows.some(({ lock }) => lock)
+      ? await readPart('holders of locks', async () => Locks.parse(await query(locksQuery)))
+      : undefined;
+    const configuration = await readPart('settings', async () => ({
+      readOnly: ReadOnly.parse(await query(readOnlyQuery))[0].reason ?? (false as const),
+      settings: Settings.parse(await query(settingsQuery)),
+    }));
+    const waits = new Map(locks?.map((wait) => [wait.id, wait]));
+    const sessions = rows.map((row) => ({ ...row, ...waits.get(row.id) }));
+    return { ...summarizeSessions('postgres', sessions, limits ?? []), ...configuration };
   });

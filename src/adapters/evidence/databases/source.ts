@@ -49,7 +49,7 @@ export const postgres = defineEvidenceSource({
   }),
   getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
-    readDatabase: async () => (await import('./postgres.ts')).readPostgres(config, context),
+    readDatabase: async ({ budget }) => (await import('./postgres.ts')).readPostgres(config, context, budget),
   }),
 });
 
@@ -64,6 +64,6 @@ export const mysql = defineEvidenceSource({
   }),
   getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
-    readDatabase: async () => (await import('./mysql.ts')).readMysql(config, context),
+    readDatabase: async ({ budget }) => (await import('./mysql.ts')).readMysql(config, context, budget),
   }),
 });

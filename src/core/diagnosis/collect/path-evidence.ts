@@ -27,6 +27,8 @@ export interface RequestPath {
 /** What the reads need. */
 export interface PathContext extends Pick<QueryContext, 'settings'> {
   cluster: QueryContext['cluster'] & Pick<Cluster, 'evidenceSources' | 'addressProber'>;
+  /** Set if a request waits for the result. */
+  isAwaited?: boolean;
 }
 
 const maxWorkloads = 12;

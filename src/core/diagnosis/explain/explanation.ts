@@ -1,6 +1,7 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { formatUtcMinute, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { formatTime, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
+import { isResponsive } from '../../../contracts/diagnosis/databases.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -163,6 +164,6 @@ export function isAnswering(failure: WorkloadFailure, server: Workload): boolean
   const isIntact = !isCalledInVain && view.unready.length === 0 && !server.errors.some(({ callee }) => callee);
   return (
     (isIntact && (isServing || isWorking(failure, server))) ||
-    listDatabaseReads(failure.cluster, [object]).some(({ result }) => result.is === 'read')
+    listDatabaseReads(failure.cluster, [object]).some(isResponsive)
   );
 }

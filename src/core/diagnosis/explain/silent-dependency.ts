@@ -2,6 +2,7 @@
 
 import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
+import { isResponsive } from '../../../contracts/diagnosis/databases.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import { getStartTime, hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
@@ -80,11 +81,9 @@ export const explainBySilentSource: Explainer = (failure) => {
   if (silence === undefined) return undefined;
   // A server that waits for one of its own looks the same.
   const doubtful = source.dependencies.filter(
-    (item) =>
-      !isWorking(failure, item) &&
-      !listDatabaseReads(cluster, [item.object]).some(({ result }) => result.is === 'read'),
+    (item) => !isWorking(failure, item) && !listDatabaseReads(cluster, [item.object]).some(isResponsive),
   );
-  const isUnread = listDatabaseReads(cluster, [source.object]).some(({ result }) => result.is !== 'read');
+  const isUnread = !listDatabaseReads(cluster, [source.object]).every(isResponsive);
   if (isUnread) return undefined;
   const names = doubtful.map(({ view }) => view.name).join(', ');
   const doubt = {
@@ -166,10 +165,11 @@ export function explainByStaleClient(failure: WorkloadFailure): Explanation[] {
   });
 }
 
-/** Whether a database is full, makes sessions wait, or has connections from the source, which therefore does reach it. */
+/** Whether a database is full or slow, makes sessions wait, or has connections from the source, which therefore does reach it. */
 const mayBeBusy = ({ cluster, source }: WorkloadFailure, server: Workload): boolean =>
-  listOwnDatabaseReads(cluster, server.object).some(({ result }) => {
-    if (result.is !== 'read') return true;
+  listOwnDatabaseReads(cluster, server.object).some((read) => {
+    const { result } = read;
+    if (result.is !== 'read' || !isResponsive(read)) return true;
     const addresses = result.clients.flatMap(({ address }) => address ?? []);
     return (
       result.sessions.some(({ wait }) => wait) ||

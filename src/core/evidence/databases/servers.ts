@@ -106,16 +106,20 @@ function isProxy(cluster: ClusterState, { service }: Server): boolean {
 
 const isLocal = ({ host }: Server): boolean => /^(localhost$|127\.|0\.0\.0\.0$|::)/.test(host);
 
+/** Says which parts of a read are missing. */
+export const describeUnreadParts = (unread: readonly string[]): string =>
+  `Its sessions were read, but not its ${unread.join(', ')}`;
+
 const wouldShow = 'Its sessions would show who blocks whom, and who uses its connections';
 
 /** Lists the sources on a path that failed, and the PostgreSQL and MySQL servers on it that no source has read. */
 export function listDatabaseGaps(cluster: ClusterState, workloads: readonly KubeObject[]): EvidenceGap[] {
   const reads = listDatabaseReads(cluster, workloads);
-  const failed = reads.flatMap(({ result, ...database }) =>
-    result.is === 'unknown'
-      ? { source: `database ${formatDatabase(database)}`, reason: `${result.reason.replace(/\.$/, '')}. ${wouldShow}` }
-      : [],
-  );
+  const failed = reads.flatMap(({ result, ...database }) => {
+    const source = `database ${formatDatabase(database)}`;
+    if (result.is === 'unknown') return { source, reason: `${result.reason.replace(/\.$/, '')}. ${wouldShow}` };
+    return result.is === 'read' && result.unread ? { source, reason: describeUnreadParts(result.unread) } : [];
+  });
   const unread = new Map<KubeObject | string, EvidenceGap>();
   for (const server of listServers(cluster, workloads)) {
     const engine = findEngine(server);

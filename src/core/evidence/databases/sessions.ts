@@ -15,10 +15,10 @@ import { formatObjectRef } from '../finding.ts';
 import { memoizeByLists } from '../state/list-cache.ts';
 import { asRecord, parsePods } from '../state/parse.ts';
 import { type ClusterState, collectedNamespaces } from '../types.ts';
-import { isUsedAsDatabase } from './servers.ts';
+import { describeUnreadParts, isUsedAsDatabase } from './servers.ts';
 
-/** A pod that has ended no longer owns its address, and one on the host network shares it. */
-const hasAddress = ({ spec, status }: Pod, address: string): boolean =>
+/** Whether a client's address is that of a pod. A pod that has ended no longer owns its address, and one on the host network shares it. */
+export const hasAddress = ({ spec, status }: Pod, address: string): boolean =>
   status?.phase === 'Running' &&
   asRecord(spec).hostNetwork !== true &&
   // The reverse name of a pod behind a Service starts with its address.
@@ -79,10 +79,13 @@ export const groupClients = (cluster: ClusterState, clients: readonly DatabaseCl
 /** Describes what was read from a database, most important first. Idle sessions that block nobody are only counted. */
 export function describeDatabase(cluster: ClusterState, { result }: DatabaseRead): string[] {
   if (result.is === 'unknown') return [result.reason];
-  if (result.is === 'full') return [`It has no free connection: ${result.message}`];
-  const { limits, clients, sessions, note, readOnly, settings = [] } = result;
+  if (result.is === 'full')
+    return [`It has no free connection, and refused Mendgate's too, so its clients are unknown: ${result.message}`];
+  const { limits, clients, sessions, note, readOnly, settings = [], unread, slowSeconds } = result;
   const isWaiting = sessions.some(({ wait }) => wait);
   return [
+    ...(slowSeconds === undefined ? [] : [`The server took ${formatDuration(slowSeconds)} to answer`]),
+    ...(unread === undefined ? [] : [describeUnreadParts(unread)]),
     ...(readOnly === undefined ? [] : [readOnly ? `It is read-only: ${readOnly}` : 'The server is not read-only']),
     ...limits.slice(0, 3).map(describeLimit),
     ...groupClients(cluster, clients)
