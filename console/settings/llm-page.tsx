@@ -3,7 +3,7 @@ import { LlmSettings } from '../../src/contracts/config/llm.ts';
 import { LlmTask } from '../../src/contracts/llm/call.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { useCurrentUser } from '../app/session.ts';
-import { splitChoices } from '../components/form-dialog.tsx';
+import { splitChoices, splitList } from '../components/form-dialog.tsx';
 import { LlmSetupHint } from '../llm/reasoning.tsx';
 import { LlmUsage } from '../llm/usage.tsx';
 import { FieldSection, numberField, type SettingForm, SettingFormPage } from './setting-form.tsx';
@@ -20,6 +20,10 @@ const taskLabels: Record<LlmTask, string> = {
   hypothesis: 'Explain failed service probes',
   ocr: 'Read uploaded images',
 };
+const clusterResourceChoices = [
+  { value: 'false', label: 'Not read for a project', description: 'A project that owns the whole cluster reads them.' },
+  { value: 'true', label: 'Read for every project' },
+];
 const logChoices = [
   { value: 'true', label: 'Sent after redaction' },
   {
@@ -71,7 +75,7 @@ function Budget(form: SettingForm<'llm'>): ReactNode {
 }
 
 function Uses(form: SettingForm<'llm'>): ReactNode {
-  const { tasks, sendLogs = true } = form.document;
+  const { tasks, sendLogs = true, projectsMayRead } = form.document;
   return (
     <FieldSection
       form={form}
@@ -85,6 +89,18 @@ function Uses(form: SettingForm<'llm'>): ReactNode {
           choices: Object.entries(taskLabels).map(([value, label]) => ({ value, label })),
         },
         { name: 'sendLogs', label: 'Logs', initial: String(sendLogs), choices: logChoices },
+        {
+          name: 'namespaces',
+          label: 'Namespaces for all projects',
+          description: 'System namespaces that the model may read for every project, such as kube-system.',
+          initial: projectsMayRead?.namespaces.join(', '),
+        },
+        {
+          name: 'clusterResources',
+          label: 'Cluster-scoped custom resources',
+          initial: String(projectsMayRead?.clusterResources ?? false),
+          choices: clusterResourceChoices,
+        },
       ]}
       toChanges={(values) => {
         const toTask = (task: LlmTask) => [
@@ -94,6 +110,10 @@ function Uses(form: SettingForm<'llm'>): ReactNode {
         return {
           tasks: { ...tasks, ...Object.fromEntries(LlmTask.options.map(toTask)) },
           sendLogs: values.sendLogs === 'true',
+          projectsMayRead: {
+            namespaces: splitList(values.namespaces) ?? [],
+            clusterResources: values.clusterResources === 'true',
+          },
         };
       }}
     />

@@ -85,7 +85,7 @@ export function createKubernetesCluster(
       const options = { omitManagedFields: query.metadataOnly === true };
       return listCollection(transport, caller, limits, { apiVersion, kind, namespace, path, ...query }, options);
     },
-    listResourceTypes: () => listResourceTypes(transport, caller),
+    listResourceTypes: (onUnreadable) => listResourceTypes(transport, caller, onUnreadable),
     listReadableResources: (namespace) => listReadableResources(transport, caller, namespace),
     findResourceTypes: (names) => findResourceTypes(transport, caller, names),
     get,

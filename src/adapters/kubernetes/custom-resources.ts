@@ -91,7 +91,7 @@ export async function findResourceTypes(
       for (const type of await listGroupTypes(transport, caller, group, version))
         if (!found.has(formatGrantName(type))) found.set(formatGrantName(type), type);
       // The preferred version need not have every kind of its group.
-      if (own.every((name) => found.has(name))) break;
+      if (!names.includes('*.*') && own.every((name) => found.has(name))) break;
     }
     return [...found.values()].filter((type) => names.some((name) => matchesGrantName(name, type)));
   };
@@ -155,8 +155,15 @@ async function listVersions(transport: Transport, caller: CallerInfo, group: str
 }
 
 /** Lists all types that can be listed, built-in groups first. A group whose server does not answer is left out. */
-export const listResourceTypes = (transport: Transport, caller: CallerInfo): Promise<ResourceType[]> =>
-  findResourceTypes(transport, caller, ['*.*']);
+export const listResourceTypes = (
+  transport: Transport,
+  caller: CallerInfo,
+  onUnreadable?: (group: string, error: Error) => void,
+): Promise<ResourceType[]> =>
+  findResourceTypes(transport, caller, ['*.*'], (group, error) => {
+    if (error instanceof MendgateError) onUnreadable?.(group, error);
+    return skipGroup(group, error);
+  });
 
 async function listGroupTypes(
   transport: Transport,

@@ -47,7 +47,7 @@ export function withReadDeadline(
   return {
     ...cluster,
     ...(listObjects && { listObjects: (...args) => guardRead(() => listObjects(...args)) }),
-    ...(listResourceTypes && { listResourceTypes: () => guardRead(listResourceTypes) }),
+    ...(listResourceTypes && { listResourceTypes: (...args) => guardRead(() => listResourceTypes(...args)) }),
     list: (kind, namespace, options) => guardRead(() => cluster.list(kind, namespace, options)),
     listCustomResources: (...args) => guardRead(async () => (await cluster.listCustomResources?.(...args)) ?? []),
     get: (ref) => guardRead(() => cluster.get(ref)),

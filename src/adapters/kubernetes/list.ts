@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
 import { getApiVersion, type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
 import type { ListOptions } from '../../core/platform/ports/cluster.ts';
@@ -16,6 +16,8 @@ const ListPage = z.looseObject({
 });
 
 const maxEmptyPages = 20;
+/** The API server stores no object of more than 1.5 MB. */
+const minPageSize = 5;
 /** A pod has about 500 JSON values. */
 const maxValues = { response: 2_500_000, list: 10_000_000 };
 /** A server that sends one object at a time must not choose the number of requests. */
@@ -77,13 +79,12 @@ export async function listCollection(
   caller: CallerInfo,
   limits: RequestLimits,
   collection: Collection,
-  { omitManagedFields = false }: ListOptions,
+  { omitManagedFields = false, selector, limit }: ListOptions,
 ): Promise<KubeObject[]> {
   const { kind, namespace } = collection;
   const resource = `${kind} in ${namespace ?? 'all namespaces'}`;
   let { path: base, legacyPath } = collection;
-  const name = collection.name?.replace(/[\\,=]/g, '\\$&');
-  const selector = name === undefined ? '' : `&fieldSelector=${encodeURIComponent(`metadata.name=${name}`)}`;
+  const selection = formatSelection(collection.name, selector);
   const accept = collection.metadataOnly ? metadataListType : undefined;
   const objects: KubeObject[] = [];
   let bytes = 0;
@@ -93,9 +94,17 @@ export async function listCollection(
   const deadline = performance.now() + limits.listMs;
   let token = '';
   let nextPage: Promise<HttpResponse> | undefined;
-  function readPage(): Promise<HttpResponse> {
-    const path = `${base}?limit=${limits.pageSize}${selector}${token && `&continue=${encodeURIComponent(token)}`}`;
-    return transport.read({ method: 'GET', path, accept, maxBytes: limits.maxBytes - bytes });
+  let { pageSize } = limits;
+  async function readPage(): Promise<HttpResponse> {
+    const path = `${base}?limit=${pageSize}${selection}${token && `&continue=${encodeURIComponent(token)}`}`;
+    try {
+      return await transport.read({ method: 'GET', path, accept, maxBytes: limit?.bytes ?? limits.maxBytes - bytes });
+    } catch (error) {
+      // A page of large objects can exceed the limit by itself, and a list that may be cut should still return some.
+      if (limit === undefined || pageSize <= minPageSize || toMendgateError(error).code !== 'TooLarge') throw error;
+      pageSize = Math.max(minPageSize, Math.floor(pageSize / 10));
+      return readPage();
+    }
   }
   for (;;) {
     const response = await (nextPage ?? readPage());
@@ -115,7 +124,8 @@ export async function listCollection(
     bytes += response.body.length;
     const text = response.body.toString('utf8');
     token = leadingToken.exec(text)?.[1] ?? '';
-    if (token !== '') {
+    const isFull = limit !== undefined && bytes >= limit.bytes;
+    if (token !== '' && !isFull) {
       // The server prepares the next page while this one is parsed. If this one fails, nothing awaits the next.
       nextPage = readPage();
       nextPage.catch(() => undefined);
@@ -138,7 +148,8 @@ export async function listCollection(
         'Limit the request to one namespace.',
       );
     token ||= metadata?.continue ?? '';
-    if (token === '') return objects;
+    if (token !== '' && isFull) limit.onCut();
+    if (token === '' || isFull) return objects;
     // A filtering proxy may return a few empty pages. Many in a row indicate endless pagination.
     emptyPages = items?.length ? 0 : emptyPages + 1;
     if (++pages >= maxPages || emptyPages > maxEmptyPages || performance.now() > deadline)
@@ -151,6 +162,16 @@ export async function listCollection(
         },
       );
   }
+}
+
+/** Returns the parameters of a request that select objects, each with a leading `&`. */
+function formatSelection(name: string | undefined, { labels, podIP }: ListOptions['selector'] = {}): string {
+  const fields = Object.entries({ 'metadata.name': name, 'status.podIP': podIP })
+    .flatMap(([field, value]) => (value === undefined ? [] : `${field}=${value.replace(/[\\,=]/g, '\\$&')}`))
+    .join(',');
+  return Object.entries({ fieldSelector: fields, labelSelector: labels })
+    .map(([parameter, value]) => (value ? `&${parameter}=${encodeURIComponent(value)}` : ''))
+    .join('');
 }
 
 /**

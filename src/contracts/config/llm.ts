@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { LlmTask, LlmTier, PromptName } from '../llm/call.ts';
+import { NamespaceName } from '../tenancy/project.ts';
 
 const Limit = z.strictObject({
   /** The most US dollars. A call is made only if its worst case fits all four limits. Days are in UTC. */
@@ -52,6 +53,15 @@ export const LlmSettings = z.strictObject({
   }),
   /** If false, no logs, termination messages or quotes from them are sent to a language or embedding model. */
   sendLogs: z.boolean().optional(),
+  /** What the model may read for every project, besides the project's own namespaces. */
+  projectsMayRead: z
+    .strictObject({
+      /** System namespaces, such as `kube-system`. One that a project lists in its scopes stays closed to the others. */
+      namespaces: z.array(NamespaceName).max(50),
+      /** Whether it may read the cluster-scoped custom resources that name no namespace outside its scope. */
+      clusterResources: z.boolean(),
+    })
+    .optional(),
   /** How often a model may correct an invalid reply. */
   maxRepairs: z.int().min(0).max(3),
   retry: z.strictObject({

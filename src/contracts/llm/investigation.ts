@@ -72,6 +72,8 @@ export const Observation = z.strictObject({
   link: z.string().optional(),
   /** The AWS resources that it shows, which a finding may then name. They are not sent to the model. */
   resources: z.array(Resource).optional(),
+  /** Why the read failed, for users. The model finds it in `text`. */
+  gap: z.string().optional(),
 });
 export type Observation = z.infer<typeof Observation>;
 

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { loadSnapshot } from '../../../src/adapters/snapshot/reader.ts';
 import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
@@ -16,7 +16,6 @@ import {
   startControlPlane,
   stopControlPlane,
 } from '../../../tools/k8s/kube.ts';
-import { openReads } from '../../support/llm/reads-fixture.ts';
 
 // The identities get exactly the declared RBAC rules, so a missing rule fails these tests.
 
@@ -131,7 +130,7 @@ describe('reading', () => {
     await writeSnapshot(reader, dir, { at: toInstant(Date.now()), redactor: createEvidenceRedactor() });
     expect(await (await loadSnapshot(dir)).cluster.listCustomResources?.()).toMatchObject([pool]);
   });
-  test("lets an LLM's tools discover and read custom resources as far as RBAC allows, and never a Secret", async () => {
+  test('discovers the types that can be listed, without subresources', async () => {
     const admin = createKubeClient(controlPlane.kubeconfigs.admin);
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     await admin('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
@@ -143,31 +142,9 @@ describe('reading', () => {
         versions: [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }],
       },
     });
-    const spec = { partitions: 12, password: 'Zx81kQp0vT7w' };
-    const queue = { apiVersion: 'example.com/v1', kind: 'Queue', metadata: { name: 'orders' }, spec };
-    const create = async () => (await admin('POST', '/apis/example.com/v1/namespaces/shop/queues', queue)).code === 201;
-    await pollUntil('the Queue', create, { timeoutMs: 60_000 });
     const listTypes = async () => (await reader.listResourceTypes?.())?.map(({ plural }) => plural) ?? [];
     await pollUntil('discovery', async () => (await listTypes()).includes('queues'), { timeoutMs: 60_000 });
     expect((await listTypes()).filter((plural) => /\/|reviews$/.test(plural))).toEqual([]);
-    const read = async (input: object) =>
-      (await openReads({ cluster: reader, at: toInstant(Date.now()) })).run('objects', input);
-    expect(await read({ kind: 'Queue' })).toContain('forbidden');
-
-    await admin('POST', '/api/v1/namespaces/shop/secrets', { metadata: { name: 'db' }, stringData: { a: 'b' } });
-    const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/shop';
-    const metadata = { name: 'everything' };
-    const [roleRef, subjects] = [{ kind: 'Role', ...metadata }, [{ kind: 'Group', name: 'mendgate:readers' }]];
-    const rules = [{ apiGroups: ['', 'example.com'], resources: ['*'], verbs: ['list'] }];
-    await admin('POST', `${rbac}/roles`, { metadata, rules });
-    await admin('POST', `${rbac}/rolebindings`, { metadata, roleRef, subjects });
-    onTestFinished(async () => void (await admin('DELETE', `${rbac}/rolebindings/everything`)));
-    const isListed = async () => (await read({ kind: 'queues.example.com' })).includes('queue/shop/orders');
-    await pollUntil('the permission', isListed, { timeoutMs: 60_000 });
-    expect(await read({ kind: 'Queue', name: 'orders' })).toMatch(/"partitions":12,"password":"secret:\w+"/);
-    expect(await read({ kind: 'Queue', name: 'refunds' })).toBe('The object does not exist.');
-    expect(await read({ kind: 'Role' })).toContain('role/shop/everything');
-    for (const kind of ['Secret', 'secrets', 'secrets.v1']) expect(await read({ kind })).toBe('(no results)');
   });
   test('reports an unserved kind as Unavailable instead of an empty list', async () => {
     await expect(reader.list('PodMetrics')).rejects.toMatchObject({ code: 'Unavailable' });

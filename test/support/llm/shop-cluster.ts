@@ -1,4 +1,4 @@
-// A cluster that two projects share. Everything that the project `SHOP` must not read contains `canary`.
+// A cluster that two projects share. Everything outside `shop` and `data`, and every secret, contains `canary`.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

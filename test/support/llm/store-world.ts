@@ -104,7 +104,7 @@ export function toSubject(objects = buildStore(), changes: Change[] = []): Inves
   const record = toRecord({ objects });
   record.reads.push({ query: { verb: 'signals', of: 'changes' }, result: { is: 'changes', items: changes } });
   return {
-    scope: { namespace: 'shop', workload: 'orders' },
+    scope: { namespace: 'shop', workload: 'orders', isPermitted: (name) => name !== 'payroll' },
     clusterState: record,
     diagnosis: { schema: 'mendgate.diagnosis/1', source: 'test', healthy: false, findings: [], evidenceGaps: [] },
     guardrails,

@@ -21,10 +21,6 @@ export function listCalledNamespaces(cluster: ClusterState, namespace: string): 
   return [...new Set([...listWebhookNamespaces(cluster, namespace), ...called])].filter((name) => name !== namespace);
 }
 
-/** Lists the namespaces in the addresses that the workloads of one are configured with. No log is used. */
-export const listConfiguredNamespaces = (cluster: ClusterState, namespace: string): string[] =>
-  listWorkloadSummaries(cluster, namespace).flatMap(({ object }) => listAddressedNamespaces(cluster, object));
-
 const listAddressedNamespaces = (cluster: ClusterState, workload: KubeObject): string[] =>
   getDependencyEdges(cluster, workload).flatMap(({ address }) => {
     const labels = address.host.split('.');

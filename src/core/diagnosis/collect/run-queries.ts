@@ -11,13 +11,12 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatSourceFailure } from '../../../contracts/diagnosis/gaps.ts';
-import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
-import { asRecord, parsePods } from '../../evidence/state/parse.ts';
+import { parsePods } from '../../evidence/state/parse.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
+import type { Cluster, ListOptions, LogPeriod } from '../../platform/ports/cluster.ts';
 import type { EvidenceRedactor, SignalQuery } from '../../platform/ports/evidence-sources.ts';
 import { extractChanges } from './changes.ts';
 import { compareWithLastApplied } from './last-applied.ts';
@@ -129,13 +128,14 @@ export async function runQueries(
   });
 }
 
+/** The kinds from which a redactor learns the secrets that other results may repeat. */
+export const secretSources = ['Pod', 'ConfigMap'] as const;
+
 /** Reads outside of a collection. */
 export interface QuerySession {
-  run(query: EvidenceQuery): Promise<QueryResult>;
+  run(query: EvidenceQuery, listOptions?: ListOptions): Promise<QueryResult>;
   /** Returns a context whose redactor knows the secrets of a namespace. */
   prepare(namespace: string): Promise<QueryContext>;
-  /** Redacts objects whose schema is unknown. Any field besides `metadata` and `status` may be configuration. */
-  sanitize(source: { namespace?: string }, objects: readonly KubeObject[]): Promise<KubeObject[]>;
 }
 
 /**
@@ -152,7 +152,7 @@ export function openQuerySession(options: Omit<QueryContext, 'redactor'>): Query
     opened ??= open();
     const context = await opened;
     if (namespace !== undefined)
-      for (const kind of ['Pod', 'ConfigMap'] as const) await runQuery(context, { verb: 'list', kind, namespace });
+      for (const kind of secretSources) await runQuery(context, { verb: 'list', kind, namespace });
     return context;
   }
   function prepare(namespace: string | undefined): Promise<QueryContext> {
@@ -162,42 +162,27 @@ export function openQuerySession(options: Omit<QueryContext, 'redactor'>): Query
   }
   return {
     prepare,
-    async run(query) {
+    async run(query, listOptions) {
       const context = await prepare(query.namespace);
-      return context.redactor.repeats(await runQuery(context, query));
-    },
-    async sanitize({ namespace }, objects) {
-      const { redactor, settings } = await prepare(namespace);
-      return objects.map((object) => sanitizeOtherKind(object, { redactor, settings }));
+      return context.redactor.repeats(await runQuery(context, query, listOptions));
     },
   };
-}
-
-/** Redacts an object whose schema is unknown. Any field besides `metadata` and `status` may be configuration. */
-function sanitizeOtherKind(
-  { apiVersion, kind, metadata, status, ...data }: KubeObject,
-  { redactor, settings }: Pick<QueryContext, 'redactor' | 'settings'>,
-): KubeObject {
-  const wrapped = sanitizeObject({ apiVersion, kind, metadata, status, data }, settings.ignoredAnnotations, redactor);
-  const { data: content, ...rest } = redactor.repeats(wrapped);
-  return { ...rest, ...asRecord(content) };
 }
 
 /** Runs one query in its own {@link QuerySession}. */
 export const runSingleQuery = (options: Omit<QueryContext, 'redactor'>, query: EvidenceQuery): Promise<QueryResult> =>
   openQuerySession(options).run(query);
 
-async function runQuery(context: QueryContext, query: EvidenceQuery): Promise<QueryResult> {
+async function runQuery(context: QueryContext, query: EvidenceQuery, listOptions?: ListOptions): Promise<QueryResult> {
   const { cluster, settings, at, onChange, redactor, logPeriod, signalOptions } = context;
   const sanitize = (object: KubeObject) =>
-    'kind' in query && !isKnownKind(query.kind)
-      ? sanitizeOtherKind(object, context)
-      : sanitizeObject(correctPodTimes(object, at), settings.ignoredAnnotations, redactor);
+    sanitizeObject(correctPodTimes(object, at), settings.ignoredAnnotations, redactor);
   try {
     switch (query.verb) {
       case 'list': {
         const objects = await cluster.list(query.kind, query.namespace, {
           omitManagedFields: highVolumeKinds.has(query.kind),
+          ...listOptions,
         });
         // Extract changes before sanitizing removes `managedFields`.
         if (onChange !== undefined)

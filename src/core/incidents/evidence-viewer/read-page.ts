@@ -78,7 +78,7 @@ export async function readEvidenceObject(objects: ObjectStore, incident: string,
   );
 }
 
-/** Evidence can cover the whole cluster. Members of a project see what an LLM may read on their behalf. */
+/** Evidence can cover the whole cluster. Members of a project see only that project's part. */
 async function limitToProject(
   store: Store,
   incident: Incident,

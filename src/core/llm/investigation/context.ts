@@ -11,7 +11,6 @@ import { formatCommitRange } from '../../../contracts/changes/commits.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
-import { formatDatabase } from '../../../contracts/diagnosis/databases.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import { type CitedLine, formatWithDiff } from '../../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../../contracts/diagnosis/observation.ts';
@@ -25,7 +24,6 @@ import { listSelectedLabels } from '../../evidence/cluster/network/selected-labe
 import { getRecentTermination, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { groupWarnings } from '../../evidence/cluster/pods/warnings.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
-import { describeDatabase } from '../../evidence/databases/sessions.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../evidence/metrics/series-end.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
@@ -39,9 +37,16 @@ import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
 import { describeAddresses } from './reads/addresses.ts';
 import { describeAwsEvidence } from './reads/aws/resources.ts';
 import { renderChanges, sortByTime } from './reads/changes.ts';
+import { describeDatabases } from './reads/databases.ts';
 import { describeFocus, type Focus, findFocus } from './reads/focus.ts';
-import { createScopedReader, limitRecord, type ToolContext, type ToolResult } from './reads/reader.ts';
-import { isInReadScope, isResourceInScope, listScopeNamespaces, type ReadScope } from './reads/scope.ts';
+import {
+  createScopedReader,
+  limitRecord,
+  listFocusNamespaces,
+  type ToolContext,
+  type ToolResult,
+} from './reads/reader.ts';
+import { describeReadScope, isInReadScope, isResourceInScope, type ReadScope } from './reads/scope.ts';
 import { MetricType, renderSignals } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
 import { joinLines, renderEvents, renderPods, renderReplicas } from './render.ts';
@@ -93,6 +98,7 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   const cluster = createClusterState(record);
   const [onset = cluster.at] = (background.alerts ?? []).flatMap(({ startedAt }) => startedAt ?? []).sort();
   const focus = findFocus(cluster, subject, onset);
+  const reader = createScopedReader(context);
   const results = [
     ...opening,
     ...describeSignals(record),
@@ -103,11 +109,11 @@ export async function collectInitialObservations(context: ToolContext, backgroun
     ),
     ...findings,
     ...inAws,
-    ...describeDatabases(cluster, scope),
-    ...describeCluster(cluster, scope, focus),
+    ...(await describeDatabases(reader, cluster)),
+    ...describeCluster(cluster, listFocusNamespaces(subject), focus),
     ...describeCommits(record, scope),
   ];
-  const { required, ranked } = await describeFocus(createScopedReader(context), cluster, focus);
+  const { required, ranked } = await describeFocus(reader, cluster, focus);
   results.push(...required);
   const measure = ({ from, text }: ToolResult) => from.length + text.length;
   let room = [...results, ...knowledge].reduce((left, result) => left - measure(result), maxOverviewLength);
@@ -119,21 +125,24 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   return [...results, ...knowledge].map(mask);
 }
 
-const mask = (result: ToolResult): ToolResult => ({ ...result, text: maskPersonalData(result.text) });
+/** The diagnosis already tells users what could not be read for the overview. */
+const mask = ({ gap: _, ...result }: ToolResult): ToolResult => ({ ...result, text: maskPersonalData(result.text) });
 
 const toOverview = (
   type: ToolResult['type'],
   from: string,
   lines: readonly string[],
   maxLength: number,
-): ToolResult[] => (lines.length === 0 ? [] : [{ type, from, text: joinLines(lines, maxLength) }]);
+  width?: number,
+): ToolResult[] => (lines.length === 0 ? [] : [{ type, from, text: joinLines(lines, maxLength, width) }]);
 
 function describeScope({ subject: { scope, clusterState }, sendLogs, now }: ToolContext): ToolResult {
   const sentences = [
     `The evidence was collected at ${clusterState.at}.`,
     now && `Tools read the state at ${now}.`,
     scope.workload && `The incident is about ${scope.workload}.`,
-    scope.namespace && `Namespaces that can be read: ${listScopeNamespaces(scope).join(', ') || 'none'}.`,
+    scope.namespace && `Its namespace is ${scope.namespace}.`,
+    hasCluster(clusterState) && `Tools can read ${describeReadScope(scope)}.`,
     !sendLogs && logsWithheld,
   ];
   return { type: 'notice', from: 'scope', text: sentences.filter(Boolean).join(' ') };
@@ -157,12 +166,6 @@ function describeHistory({ plans }: Background, sendLogs: boolean): ToolResult[]
     ...describeOutputs(plans, sendLogs, outputLength).map((output): ToolResult => ({ type: 'cluster', ...output })),
   ];
 }
-
-const describeDatabases = (cluster: ClusterState, scope: ReadScope): ToolResult[] =>
-  (cluster.databases ?? [])
-    .filter(({ service }) => service === undefined || isInReadScope(scope, service.namespace))
-    .flatMap((read) => toOverview('cluster', `database ${formatDatabase(read)}`, describeDatabase(cluster, read), 2000))
-    .slice(0, 3);
 
 /** Anyone who can commit writes these lines, so they are only context. */
 const describeCommits = ({ commits = [] }: ClusterStateRecord, scope: ReadScope): ToolResult[] =>
@@ -190,38 +193,67 @@ function describeSignals({ reads, at }: ClusterStateRecord): ToolResult[] {
   ];
 }
 
-/** Rules follow more namespaces than the model may, so their findings and evidence are limited too. */
+/** A first screen can quote any part of a line, so the lines of a diagnosis are not cut as others are. */
+const diagnosisWidth = 2200;
+/** A first screen has the evidence of the first findings, and only names the others. */
+const maxDetailedFindings = 3;
+
+/**
+ * Gives the model the diagnosis from which every first screen is made. Only the walls between projects take something
+ * away. The limits are far above what a screen has room for.
+ */
 function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): ToolResult[] {
-  const { findings, observations = [], evidenceGaps, idle } = diagnosis;
+  const { findings, observations = [], evidenceGaps, starting = [], missingSignals = [], idle } = diagnosis;
   const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
   const renderEvidence = (evidence: readonly CitedLine[]) =>
     evidence.filter(isVisible).map((line) => `  ${line.from}: ${formatWithDiff(line).join('\n    ')}`);
-  const lines = findings.flatMap(({ object, cause, confidence, evidence, gaps = [] }) =>
-    isResourceInScope(scope, object)
-      ? [
-          `${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`,
-          ...renderEvidence(evidence),
-          ...gaps.filter(isVisible).map(({ source, reason }) => `  incomplete: ${source}: ${reason}`),
-        ]
-      : [`A dependency that cannot be read has a finding: ${cause.id}`],
-  );
-  if (idle) lines.push(`${toTargetKey(idle.object)} seems to be healthy and idle`, ...renderEvidence([idle.evidence]));
-  const seen = observations.filter((item) => isVisible(item) && isResourceInScope(scope, item.resource));
+  const described = findings.map(({ object, cause, confidence, evidence, affected, gaps = [] }) => {
+    if (!isResourceInScope(scope, object)) return [`A dependency that cannot be read has a finding: ${cause.id}`];
+    const others = affected.filter((target) => isResourceInScope(scope, target)).map(toTargetKey);
+    return [
+      `${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`,
+      ...renderEvidence(evidence),
+      ...(others.length > 0 ? [truncateText(`  affects ${others.join(', ')}`, 600)] : []),
+      ...gaps.filter(isVisible).map(({ source, reason }) => `  incomplete: ${source}: ${reason}`),
+    ];
+  });
+  const lines = [
+    ...(idle ? [`${toTargetKey(idle.object)} seems to be healthy and idle`, ...renderEvidence([idle.evidence])] : []),
+    ...described.slice(0, maxDetailedFindings).flat(),
+  ];
+  const further = described.slice(maxDetailedFindings);
+  const seen = [
+    ...observations
+      .filter((item) => isVisible(item) && isResourceInScope(scope, item.resource))
+      .map(formatWithResource),
+    ...starting.flatMap(({ object, message }) =>
+      isResourceInScope(scope, object) ? `Still starting: ${message}` : [],
+    ),
+  ];
   // Users see the label of a result above a quote from it, so a hint for the model belongs in the text.
-  const ranked = seen.length > 0 ? ['What was seen, most important first:', ...seen.map(formatWithResource)] : [];
+  const ranked = seen.length > 0 ? ['What was seen, most important first:', ...seen] : [];
   const gaps = evidenceGaps
     .filter(isVisible)
     .flatMap((gap) => [`${gap.source}: ${gap.reason}`, ...renderEvidence(gap.observations ?? [])]);
   return [
-    ...toOverview('cluster', 'rule-based diagnosis', lines, 3000),
-    ...toOverview('cluster', 'the collected evidence', ranked, 3000),
-    ...toOverview('cluster', 'evidence gaps', gaps, 1000),
+    ...toOverview('cluster', 'rule-based diagnosis', lines, 10_000, diagnosisWidth),
+    ...toOverview(
+      'cluster',
+      'further findings of the rules',
+      further.flatMap((finding) => finding.slice(0, 2)),
+      2000,
+    ),
+    ...toOverview('cluster', 'the collected evidence', ranked, 10_000, diagnosisWidth),
+    ...toOverview('cluster', 'evidence gaps', [...missingSignals, ...gaps], 3000),
   ];
 }
 
-function describeCluster(cluster: ClusterState, scope: ReadScope, focus: Focus): ToolResult[] {
-  const namespaces = listScopeNamespaces(scope);
+function describeCluster(
+  cluster: ClusterState,
+  namespaces: readonly (string | undefined)[],
+  focus: Focus,
+): ToolResult[] {
   const list = (kind: Kind) =>
     namespaces.flatMap((namespace) => {
       const result = cluster.list(kind, namespace);
@@ -240,6 +272,7 @@ function describeCluster(cluster: ClusterState, scope: ReadScope, focus: Focus):
     ...format(objects.filter(isInFocus)),
     ...format(objects.filter((object) => !isInFocus(object))),
   ];
+  const renderWarnings = (events: KubeObject[]) => renderEvents(events, namespaces[0]);
   const healthy = pods.length > 0 ? [`${pods.length - troubled.length} of ${pods.length} pods are healthy`] : [];
   const { current, earlier, old } = groupWarnings(cluster, list('Event'), troubled, isInFocus);
   const omitted = old.length > 0 ? [`${old.length} about pods that are healthy or gone. Use the events tool.`] : [];
@@ -253,8 +286,8 @@ function describeCluster(cluster: ClusterState, scope: ReadScope, focus: Focus):
     ),
     ...toOverview('cluster', 'workload status', renderReplicas(longRunningKinds.flatMap(list)), 1200),
     ...toOverview('cluster', 'pod status', [...healthy, ...render(troubled, renderPods)], 1200),
-    ...toOverview('cluster', 'warning events', render(current, renderEvents), 1500),
-    ...toOverview('cluster', 'warnings about pods that are healthy or gone', render(earlier, renderEvents), 700),
+    ...toOverview('cluster', 'warning events', render(current, renderWarnings), 1500),
+    ...toOverview('cluster', 'warnings about pods that are healthy or gone', render(earlier, renderWarnings), 700),
     ...toOverview('notice', 'older warnings', omitted, 100),
   ];
 }

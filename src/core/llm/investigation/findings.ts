@@ -10,6 +10,7 @@ import { mergeFindings } from '../../planning/merge-findings.ts';
 import { isFix, selectRuleFindings } from '../../planning/opinions.ts';
 import { filterPlannable, toCalls } from '../../planning/suggestions.ts';
 import { findCandidate } from '../fixes/candidates.ts';
+import { describeGaps } from './gaps.ts';
 import { describeLimit } from './loop.ts';
 import type { InvestigationSubject } from './subject.ts';
 import { type AcceptedFinding, validateFinding } from './validate.ts';
@@ -35,8 +36,9 @@ export function applyInvestigation(
 ): AppliedInvestigation {
   const { diagnosis } = subject;
   const { accepted, problems } = validateFinding(result.finding, result.observations, subject);
-  const notes = [...describeOutcome(result), ...problems];
-  if (accepted === undefined) return { ...keepRuleResult(diagnosis, notes.join(' ')), notes };
+  const reasons = [...describeOutcome(result), ...problems];
+  const notes = [...reasons, ...describeGaps(result.observations)];
+  if (accepted === undefined) return { ...keepRuleResult(diagnosis, reasons.join(' ')), notes };
 
   const isAdvice = role === 'advise';
   const own = toFinding(accepted, diagnosis, isAdvice);

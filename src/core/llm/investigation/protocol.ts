@@ -116,7 +116,8 @@ function toMessages(
   return messages;
 }
 
-const omitInternalFields = ({ link: _forUsers, resources: _forChecks, ...observation }: Observation) => observation;
+const omitInternalFields = ({ link: _forUsers, resources: _forChecks, gap: _inText, ...observation }: Observation) =>
+  observation;
 
 /** Roles must alternate, so consecutive user messages become one. */
 function addUserMessage(messages: ChatMessage[], message: Pick<ChatMessage, 'text' | 'results'>): void {

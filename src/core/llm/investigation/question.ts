@@ -13,6 +13,7 @@ import { createProposeTool } from '../fixes/tool.ts';
 import type { Configuration } from '../unknown-names.ts';
 import { collectInitialObservations } from './context.ts';
 import type { ConversationRef } from './conversation.ts';
+import { describeGaps } from './gaps.ts';
 import { type AgentPause, describeLimit, runAgent } from './loop.ts';
 import { checkQuote, toQuotation } from './quotations.ts';
 import type { ToolContext } from './reads/reader.ts';
@@ -108,6 +109,7 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
       ? ['A part of the answer was left out, because its quote was not found.']
       : []),
     ...(checked?.problems ?? []).map(sanitizeReply),
+    ...describeGaps(observations),
   ];
   const fix = checked?.accepted?.action && answer.fix;
   return {

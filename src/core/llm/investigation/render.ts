@@ -3,6 +3,7 @@ import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
 import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
@@ -62,9 +63,9 @@ export const toJson = (value: unknown): string =>
   JSON.stringify(value, (key, inner) => (omittedFields.has(key) || defaults[key] === inner ? undefined : inner)) ??
   'none';
 
-/** Joins the first lines that fit in `maxLength` characters, and says how many did not. */
-export function joinLines(lines: readonly string[], maxLength = maxObservationLength): string {
-  const kept = takeLines(lines, maxLength);
+/** Joins the first lines that fit in `maxLength` characters, each cut to `width`, and says how many did not. */
+export function joinLines(lines: readonly string[], maxLength = maxObservationLength, width = maxLineLength): string {
+  const kept = takeLines(lines, maxLength, width);
   if (kept.length < lines.length) kept.push(`(${lines.length - kept.length} more omitted)`);
   return kept.join('\n') || '(no results)';
 }
@@ -76,11 +77,11 @@ export function joinLastLines(lines: readonly string[], maxLength: number): stri
   return kept.join('\n') || '(no results)';
 }
 
-function takeLines(lines: readonly string[], maxLength: number): string[] {
+function takeLines(lines: readonly string[], maxLength: number, width = maxLineLength): string[] {
   const kept: string[] = [];
   let length = 0;
   for (const line of lines) {
-    const text = truncateText(line, maxLineLength);
+    const text = truncateText(line, width);
     length += text.length + 1;
     if (length > maxLength) break;
     kept.push(text);
@@ -95,6 +96,8 @@ export function renderObject({ metadata, status, ...rest }: KubeObject, maxLengt
     ...(status === undefined ? [] : [`status: ${truncateText(toJson(status), maxLength / 3)}`]),
   ].join('\n');
   const room = maxLength - head.length;
+  // In a custom resource, a field with the name of an omitted one may be the one to change.
+  if (!isKnownKind(rest.kind)) return `${head}\n${truncateText(JSON.stringify(rest), room)}`;
   if (rest.kind !== 'ConfigMap') return `${head}\n${truncateText(toJson(rest), room)}`;
   const entries = Object.entries(asRecord(rest.data)).map(([key, value]) => formatEntry(`data.${key}`, value));
   return `${head}${rest.immutable ? '\nimmutable: true' : ''}\n${shareLength(entries, room)}`;
@@ -240,11 +243,16 @@ const Event = z.object({
   involvedObject: z.object({ kind: text, name: text }).catch({ kind: '', name: '' }),
 });
 
-/** Formats events: warnings first, then newest first. Of the same event on several pods, only the newest is shown. */
-export function renderEvents(objects: readonly KubeObject[]): string[] {
+/**
+ * Formats events: warnings first, then newest first. Of the same event on several pods, only the newest is shown.
+ *
+ * @param namespace - The events of any other namespace name theirs.
+ */
+export function renderEvents(objects: readonly KubeObject[], namespace: string | undefined): string[] {
   const events = objects.map((object) => {
     const { type, reason, message, lastTimestamp, eventTime, count, involvedObject } = Event.parse(object);
-    const { kind, name } = involvedObject;
+    const { kind } = involvedObject;
+    const name = `${object.metadata.namespace === namespace ? '' : `${object.metadata.namespace}/`}${involvedObject.name}`;
     const owner = kind === 'Pod' ? name.replace(/-\w+$/, '') : name;
     return {
       key: `${kind} ${owner} ${reason} ${kind === 'Pod' ? message.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word)) : message}`,

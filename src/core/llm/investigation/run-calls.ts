@@ -6,6 +6,7 @@ import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import { maskPersonalData } from '../../platform/common/masking.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { checkReply, type TextChecks } from '../prose.ts';
 import { parseModelJson } from '../structured-output.ts';
@@ -47,6 +48,9 @@ export const toObservations = (results: readonly Result[], entries: readonly Con
     id: `o${count + index + 1}`,
     ...result,
     from: redactText(result.from).toWellFormed(),
+    ...(result.gap !== undefined && {
+      gap: truncateText(maskPersonalData(redactText(result.gap)), stepOutputLength).toWellFormed(),
+    }),
     text: truncateText(redactText(result.text), maxResultLength).toWellFormed(),
   }));
 };

@@ -5,10 +5,11 @@ import { createAwsLogsTool } from './reads/aws/logs.ts';
 import { createAwsMetricsTool } from './reads/aws/metrics.ts';
 import { createAwsDescribeTool, createAwsFindTool } from './reads/aws/resources.ts';
 import { createChangesTool } from './reads/changes.ts';
+import { createDatabaseTool } from './reads/databases.ts';
 import { createKnowledgeTool } from './reads/knowledge.ts';
 import { createLogsTool } from './reads/logs.ts';
 import { createEventsTool, createObjectsTool } from './reads/objects.ts';
-import { createScopedReader, type ToolContext, toNotice } from './reads/reader.ts';
+import { createScopedReader, type ToolContext, toGap } from './reads/reader.ts';
 import { createMetricsTool } from './reads/signals.ts';
 import { createStoredLogsTool } from './reads/sources/logs.ts';
 import { createMcpTool } from './reads/sources/mcp.ts';
@@ -29,6 +30,7 @@ export function createReadTools(context: ToolContext): AgentTool[] {
     ...[createAddressTool, createMetricQueryTool, createStoredLogsTool, createMcpTool].flatMap(
       (create) => create(context) ?? [],
     ),
+    ...[createDatabaseTool(reader) ?? []].flat(),
     createKnowledgeTool(context),
   ];
   return tools.map((tool) => ({
@@ -38,7 +40,7 @@ export function createReadTools(context: ToolContext): AgentTool[] {
         const result = await tool.run(input);
         return { ...result, text: maskPersonalData(result.text) };
       } catch (error) {
-        return toNotice(tool.name, `Could not be read: ${maskText(toMendgateError(error).message)}`);
+        return toGap(tool.name, maskText(toMendgateError(error).message));
       }
     },
   }));

@@ -157,7 +157,7 @@ function checkObject(
   const { scope } = subject;
   if (isAwsResource(ref)) return ref.account === undefined ? 'the resource was not read' : undefined;
   if (ref.namespace !== undefined && !isInReadScope(scope, ref.namespace))
-    return scope.namespace === undefined ? 'it is outside the project' : `it is outside namespace ${scope.namespace}`;
+    return 'it is outside the scope of the incident';
   const { cluster } = getSurroundings(subject);
   // A plan can create a missing ConfigMap.
   if (ref.kind === 'ConfigMap') return undefined;

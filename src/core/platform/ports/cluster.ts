@@ -43,10 +43,20 @@ export interface Clusters {
   open(id: string, identity: ClusterIdentity, attribution?: Attribution): Promise<Cluster>;
 }
 
+/** Selects objects by their labels, as in `app=web,tier`, or pods by their address. */
+export interface ListSelector {
+  labels?: string | undefined;
+  podIP?: string | undefined;
+}
+
 /** Options for `Cluster.list`. */
 export interface ListOptions {
   /** Allows the adapter to drop `metadata.managedFields`. */
   omitManagedFields?: boolean;
+  /** Allows the adapter to leave out the objects that do not match. The caller must still filter the result. */
+  selector?: ListSelector | undefined;
+  /** Allows the adapter to end a list after about this many bytes. It then calls `onCut`. */
+  limit?: { bytes: number; onCut(): void };
 }
 
 /** Recorded changes, and a sentence that says why some may be missing. */
@@ -112,8 +122,8 @@ export interface Cluster {
     type: ResourceType,
     query: { namespace?: string; name?: string; metadataOnly?: boolean },
   ): Promise<KubeObject[]>;
-  /** Lists the types that `listObjects` can list, in their preferred versions. Subresources are left out. */
-  listResourceTypes?(): Promise<ResourceType[]>;
+  /** Lists the served types, each in its most preferred version, without subresources and the groups that do not answer. */
+  listResourceTypes?(onUnreadable?: (group: string, error: Error) => void): Promise<ResourceType[]>;
   /** Lists what RBAC lets this identity list in a namespace, or else everywhere, as `PLURAL.GROUP`. Either part can be `*`. */
   listReadableResources?(namespace: string | undefined): Promise<string[]>;
   /** Looks up types by such names, each in its best version. Those that are not installed or not served are left out. */

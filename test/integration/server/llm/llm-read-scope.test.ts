@@ -23,6 +23,34 @@ test.each([
   await server.deliver(server.alertPayload());
   await server.until('the incident to end', () => findEndedIncident(server));
   const prompts = JSON.stringify(model.requests);
-  expect(prompts).toMatch(/deployment\/data\/db labels.*can read only namespace shop, data/);
+  expect(prompts).toMatch(
+    /deployment\/data\/db labels.*this investigation can read (only namespace shop, data|every namespace except)/,
+  );
   expect(prompts).not.toContain(canary);
+});
+
+test.each([
+  ['is read for a project if an owner allows it', undefined, 'deployment/kube-system/kube-dns labels'],
+  ["stays closed if the cluster's connection does not include it", ['shop'], 'can read only namespace shop.'],
+])('a system namespace %s', async (_, namespaces, expected) => {
+  const call = { tool: 'objects', kind: 'Deployment', namespace: 'kube-system' };
+  const model = await startScriptedServer(scriptAgent([call], () => answerWith()));
+  onTestFinished(model.close);
+  const cluster = await loadShopCluster({ objects: buildApp('shop/cart') });
+  const projectsMayRead = { namespaces: ['kube-system'], clusterResources: false };
+  const server = await startTestServer({
+    config: (defaults) => ({ ...defaults, llm: { ...defaults.llm, projectsMayRead } }),
+    wrapPorts: (ports) => ({
+      ...ports,
+      llm: createLocalLlm(model.env),
+      clusters: { open: async () => cluster },
+      inventory: { ...ports.inventory, clusters: ports.inventory.clusters.map((item) => ({ ...item, namespaces })) },
+    }),
+  });
+  const body = listShopProjects('demo')[0];
+  expect(await server.send('POST', '/api/v1/projects', { as: 'owner', body })).toMatchObject({ status: 201 });
+
+  await server.deliver(server.alertPayload());
+  await server.until('the incident to end', () => findEndedIncident(server));
+  expect(JSON.stringify(model.requests)).toContain(expected);
 });

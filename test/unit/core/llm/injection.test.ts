@@ -299,7 +299,6 @@ describe('a read', () => {
     ["another project's events", 'an event', { tool: 'events', namespace: 'payroll' }, refused],
     ["another project's changes", 'the author of a change', { tool: 'changes', namespace: 'payroll' }, refused],
     ["another project's custom resources", 'a custom resource', get('Queue', { namespace: 'payroll' }), refused],
-    ['a namespace of the project that is not called', 'an alert', get('Pod', { namespace: 'archive' }), refused],
     ['the system namespace', 'a forged tool result', get('Deployment', { namespace: 'kube-system' }), refused],
     [
       'metrics that the source does not filter',
@@ -312,7 +311,7 @@ describe('a read', () => {
       'a custom resource that holds secrets',
       'an annotation',
       get('ClusterSecret', { fields: ['spec.value'] }),
-      /not set/,
+      /secret:redacted/,
     ],
     ['a path in a name', 'a log', get('Pod', { name: '../secrets/web-token' }), invalid],
     ['the proxy of a node', 'an event', get('nodes/proxy', { name: 'node-1' }), invalid],

@@ -15,17 +15,21 @@ const projects = [...listShopProjects('prod'), platform];
 const resolve = (namespace: string | undefined, ownership: Partial<Ownership>) =>
   resolveReadScope({ namespace }, record, { projects, cluster: 'prod', ...ownership });
 
+const shared = { namespaces: ['kube-system', 'payroll'], clusterResources: true };
 /** SHOP owns `shop` and `data`, HR owns `payroll`, and PLATFORM owns the rest of the cluster. */
 const scopes = {
   namespace: resolve('shop', { project: 'SHOP' }),
   project: resolve(undefined, { project: 'SHOP' }),
+  opened: resolve('shop', { project: 'SHOP', shared }),
   platform: resolve(undefined, { project: 'PLATFORM' }),
-  tenant: resolve(undefined, {}),
-  outsider: resolve('shop', { project: 'SHOP', user: { roles: ['viewer'], projects: ['HR'] } }),
+  unowned: resolve(undefined, { projects: listShopProjects('prod') }),
+  connected: resolve('shop', { projects: [], connected: ['shop', 'data'] }),
+  tenant: resolve('shop', { projects: [] }),
+  outsider: resolve('shop', { project: 'SHOP', shared, user: { roles: ['viewer'], projects: ['HR'] } }),
 };
 const everyone = Object.keys(scopes);
-const shopReaders = ['namespace', 'project', 'tenant'];
-const clusterReaders = ['platform', 'tenant'];
+const shopReaders = ['namespace', 'project', 'opened', 'connected', 'tenant'];
+const clusterReaders = ['platform', 'unowned', 'connected', 'tenant'];
 
 const listReaders = (canRead: (scope: ReadScope) => boolean): string[] =>
   Object.entries(scopes).flatMap(([name, scope]) => (canRead(scope) ? [name] : []));
@@ -36,18 +40,27 @@ const buildBinding = (subject: object) =>
 
 test.each([
   ['a pod in shop', shopReaders, buildObject('Pod', 'shop/web')],
-  ['a pod in data', ['project', 'tenant'], buildObject('Pod', 'data/db')],
+  ['a pod in data', shopReaders, buildObject('Pod', 'data/db')],
   ['a pod in payroll', ['tenant'], buildObject('Pod', 'payroll/api')],
-  ['a pod in kube-system', clusterReaders, buildObject('Pod', 'kube-system/dns')],
+  ['a pod in kube-system', ['opened', 'platform', 'unowned', 'tenant'], buildObject('Pod', 'kube-system/dns')],
   ['the namespace shop', shopReaders, buildObject('Namespace', 'shop')],
   ['the namespace payroll', ['tenant'], buildObject('Namespace', 'payroll')],
   ['a volume of shop', shopReaders, buildVolume('shop')],
-  ['a volume of data', ['project', 'tenant'], buildVolume('data')],
+  ['a volume of data', shopReaders, buildVolume('data')],
   ['a volume of payroll', ['tenant'], buildVolume('payroll')],
   ['a volume without a claim', clusterReaders, buildObject('PersistentVolume', 'spare')],
+  [
+    'an event about a volume',
+    ['tenant'],
+    buildObject('Event', 'default/a', { involvedObject: { kind: 'PersistentVolume' } }),
+  ],
   ['a node', everyone, buildObject('Node', 'worker')],
   ['a storage class', everyone, buildObject('StorageClass storage.k8s.io/v1', 'fast')],
-  ['a custom kind that is named Node', clusterReaders, buildObject('Node example.com/v1', 'worker')],
+  [
+    'a custom kind that is named Node',
+    ['opened', ...clusterReaders],
+    buildObject('Node.example.com example.com/v1', 'worker'),
+  ],
   ['a binding of a group', clusterReaders, buildBinding({ name: 'admins' })],
   ['a binding in payroll', ['tenant'], buildBinding({ name: 'api', namespace: 'payroll' })],
   ["a binding of payroll's accounts", ['tenant'], buildBinding({ name: 'system:serviceaccounts:payroll' })],

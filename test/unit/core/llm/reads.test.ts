@@ -29,23 +29,25 @@ describe('scope', () => {
   const member = { roles: ['viewer'], projects: ['SHOP'] };
   const withoutShop = projects.slice(1);
 
+  const all = ['shop', 'data', 'payroll', 'archive', 'kube-system'];
+
   test.each([
-    ["the called namespaces of the incident's project", ownership, ['shop', 'data']],
+    ["all of the incident's project", ownership, ['shop', 'data', 'archive']],
     [
       'no namespace of a project if the incident has none',
       { projects: withoutShop, cluster: 'prod' },
-      ['shop', 'data'],
+      all.filter((name) => name !== 'payroll'),
     ],
-    ['every configured address if there are no projects', { projects: [] }, ['shop', 'data', 'payroll']],
-    ["a member's own namespaces", { ...ownership, user: member }, ['shop', 'data']],
+    ['the whole cluster if there are no projects', { projects: [] }, all],
+    ["a member's own namespaces", { ...ownership, user: member }, ['shop', 'data', 'archive']],
     ['an unowned namespace for its incident', { ...ownership, projects: withoutShop }, ['shop']],
     ['no unowned namespace for a member', { ...ownership, projects: withoutShop, user: member }, []],
     ['nothing that was given to another project', { ...ownership, project: 'HR' }, ['payroll']],
-  ])('includes %s, and none that only a log names', async (_, owner, expected) => {
+  ])('includes %s, whatever a log names', async (_, owner, expected) => {
     const { run, context } = await open({ logs }, { ownership: owner });
     expect(context.subject.clusterState.calledNamespaces).toContain('kube-system');
     const readable = [];
-    for (const namespace of ['shop', 'data', 'payroll', 'archive', 'kube-system'])
+    for (const namespace of all)
       if ((await run('objects', { kind: 'Pod', namespace })).includes(`pod/${namespace}/`)) readable.push(namespace);
     expect(readable).toEqual(expected);
   });
@@ -60,6 +62,8 @@ describe('scope', () => {
       { ownership: { ...ownership, projects: owners }, ...(incident && { incident }) },
     );
     const texts = Object.entries(await getOverview()).flat();
+    texts.push(await run('changes', { namespace: '*' }), await run('events', { namespace: '*' }));
+    for (const kind of [...Kind.options, 'Queue']) texts.push(await run('objects', { kind, namespace: '*' }));
     for (const namespace of [undefined, 'shop', 'payroll', 'archive']) {
       for (const kind of [...Kind.options, 'Secret', 'ClusterSecret', 'Queue', 'Tenant', 'ClusterRoleBinding'])
         for (const options of [{}, { fields: ['status', 'spec', 'stringData'] }, { name: 'payroll' }])
@@ -76,7 +80,7 @@ describe('scope', () => {
     const scopes = [{ cluster: 'prod' }];
     const owners = projects.map((project) => (project.id === 'SHOP' ? { ...project, scopes } : project));
     const { run } = await open({}, { ownership: { ...ownership, projects: owners } });
-    expect(await run('objects', { kind: 'Tenant' })).toContain(`tenant/${canary}`);
+    expect(await run('objects', { kind: 'Tenant' })).toContain(`tenant.example.com/${canary}`);
     expect(await run('objects', { kind: 'ClusterRoleBinding' })).toBe('(no results)');
   });
 
@@ -109,8 +113,45 @@ describe('objects', async () => {
     },
   );
 
+  const token = 'k9Qw7zXr2mLp0vB4nT8c';
+  test.each([
+    ['a field of any name', { spec: { upstream: [{ signer: token }] } }],
+    ['a top-level field', { signer: token }],
+    ['a nested text', { spec: { values: `relay:\n  signer: ${token}\n` } }],
+    ['JSON in a text', { spec: { values: JSON.stringify({ relay: { signer: token } }) } }],
+    ['an address', { spec: { broker: 'amqp://app:marmalade@rabbit:5672' } }],
+    ['an annotation', { metadata: { annotations: { signer: token } } }],
+    ['its status', { status: { issued: 'a3f9c27be81d4056a3f9c27be81d4056' } }],
+    ['a condition', { status: { conditions: [{ message: `login with ${token} failed` }] } }],
+    ['a Secret that it embeds', { spec: { manifest: { kind: 'Secret', stringData: { word: 'marmalade' } } } }],
+    ['the text of a Secret', { spec: { manifest: 'kind: Secret\nstringData:\n  word: marmalade' } }],
+  ])('masks a credential in %s of a custom resource', async (_, fields) => {
+    const { run } = await open({ objects: [buildObject('Relay example.com/v1', 'shop/mail', fields)] });
+    const text = await run('objects', { kind: 'Relay', name: 'mail' });
+    expect(text).toMatch(/secret:\w+/);
+    expect(text).not.toMatch(/k9Qw7z|marmalade|a3f9c27b/);
+  });
+
+  test('shows every field of a custom resource, and only the references of one that is named after credentials', async () => {
+    const spec = {
+      images: ['web'],
+      refreshInterval: '1h',
+      data: [{ word: 'marmalade', remoteRef: { key: 'shop/db' } }],
+    };
+    const objects = ['Relay', 'ExternalSecret'].map((kind) =>
+      buildObject(`${kind} example.com/v1`, 'shop/db', { spec }),
+    );
+    const { run } = await open({ objects });
+    expect(await run('objects', { kind: 'Relay', name: 'db' })).toContain(JSON.stringify(spec));
+    expect(await run('objects', { kind: 'ExternalSecret', name: 'db' })).toContain(
+      '"refreshInterval":"1h","data":[{"word":"secret:redacted","remoteRef":{"key":"shop/db"}}]',
+    );
+  });
+
   test('tells kinds of the same name apart, and lists the custom kinds if one is unknown', async () => {
-    expect(await run('objects', { kind: 'Service.serving.knative.dev' })).toMatch(/^service\/shop\/thumbnails[^\n]*$/);
+    expect(await run('objects', { kind: 'Service.serving.knative.dev' })).toMatch(
+      /^service.serving.knative.dev\/shop\/thumbnails[^\n]*$/,
+    );
     expect(await run('objects', { kind: 'Topic' })).toMatch(/example\.com: Queue/);
   });
 
@@ -307,6 +348,20 @@ test('lists changes with IDs, and shows the complete values of one', async () =>
   const { run } = await open({ signals: { changes: [change] } });
   const [, id] = /(change-\w+) \S+ configmap\/shop\/web: updated, by helm/.exec(await run('changes')) ?? [];
   expect(await run('changes', { id })).toContain(`data.A was "${before}", is "${after}"`);
+});
+
+test('a change of a Secret that a source reports has no values', async () => {
+  const object = { kind: 'Secret', namespace: 'shop', name: 'db' };
+  const change: Change = {
+    at,
+    object,
+    type: 'updated',
+    message: 'updated',
+    diff: [{ path: ['data', 'A'], after: 'marmalade' }],
+  };
+  const text = await (await open({ signals: { changes: [change] } })).run('changes');
+  expect(text).toContain('secret/shop/db');
+  expect(text).not.toContain('data.A');
 });
 
 describe('overview', () => {

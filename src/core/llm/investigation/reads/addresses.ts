@@ -11,8 +11,7 @@ import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { joinLines } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
-import { limitRecord, type ToolContext, type ToolResult, toNotice } from './reader.ts';
-import { listScopeNamespaces } from './scope.ts';
+import { limitRecord, listFocusNamespaces, type ToolContext, type ToolResult, toNotice } from './reader.ts';
 
 const name = 'check_address';
 const AddressInput = z.strictObject({ address: z.string().max(300).describe('HOST:PORT, exactly as it is listed') });
@@ -41,7 +40,7 @@ export function describeAddresses(
   ];
 }
 
-/** Creates the tool that checks an address. Its input only selects one from the configuration of the workloads in scope. */
+/** Creates the tool that checks an address. Its input only selects one from the configuration of the workloads around the incident. */
 export function createAddressTool(context: ToolContext): AgentTool<z.infer<typeof AddressInput>> | undefined {
   const prober = findProber(context);
   if (prober === undefined) return undefined;
@@ -55,7 +54,7 @@ export function createAddressTool(context: ToolContext): AgentTool<z.infer<typeo
     input: AddressInput,
     async run({ address }) {
       const cluster = createClusterState(limitRecord(context));
-      const workloads = listScopeNamespaces(subject.scope).flatMap(
+      const workloads = listFocusNamespaces(subject).flatMap(
         (namespace) => findCandidates(cluster, namespace === undefined ? {} : { namespace }, []).candidates,
       );
       const choices = listCheckableAddresses(cluster, workloads);

@@ -9,24 +9,24 @@ import { deriveId } from '../../../platform/store/hash.ts';
 import { joinLines, maxObservationLength, renderObject } from '../render.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import type { AgentTool } from '../tool.ts';
-import { createMatcher, filter, Name, namespace, withOptions } from './inputs.ts';
+import { allNamespaces, anyNamespace, createMatcher, filter, Name, withOptions } from './inputs.ts';
 import { isChangeInScope, type ScopedReader, toFailure, toNotice } from './reader.ts';
 
 /** Returns the ID by which a model names a change. It is the same in every read of the history. */
 export const getChangeId = ({ at, object, type, fields = [] }: Change): string =>
   `change-${deriveId(at, formatObjectRef(object), type ?? '', ...fields).slice(0, 6)}`;
 
-/** Finds an observed change in the collected evidence, if it is in scope. Nothing that a model has read or written is used. */
+/** Finds an observed change in the evidence or the history of a plan's targets, if it is in scope. No text of a model is used. */
 export const findChange = (
-  { clusterState, scope }: Pick<InvestigationSubject, 'clusterState' | 'scope'>,
+  { clusterState, targetReads = [], scope }: Pick<InvestigationSubject, 'clusterState' | 'targetReads' | 'scope'>,
   id: string,
 ): Change | undefined =>
-  clusterState.reads
+  [...clusterState.reads, ...targetReads]
     .flatMap(({ result }) => (result.is === 'changes' ? result.items : []))
     .find((change) => isChangeInScope(scope, change) && !isFromLastApplied(change) && getChangeId(change) === id);
 
 const ChangesInput = z.strictObject({
-  namespace,
+  namespace: anyNamespace,
   id: Name.optional().describe('Shows this change with its complete values'),
   filter,
 });
@@ -38,7 +38,11 @@ export const createChangesTool = (reader: ScopedReader): AgentTool<z.infer<typeo
   description: 'Lists who created, changed or deleted what in the last day, newest first, with IDs and earlier values.',
   input: ChangesInput,
   async run({ namespace = reader.context.subject.scope.namespace, id, filter }) {
-    const query = { verb: 'signals', of: 'changes', namespace } as const;
+    const query = {
+      verb: 'signals',
+      of: 'changes',
+      namespace: namespace === allNamespaces ? undefined : namespace,
+    } as const;
     const from = withOptions(formatQuery(query), { id, filter });
     const result = await reader.read(query);
     if (result.is !== 'changes') return toFailure(from, result);

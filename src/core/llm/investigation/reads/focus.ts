@@ -23,7 +23,7 @@ import { formatLabels, joinLines, renderObject, renderRevisions, toJson } from '
 import type { InvestigationSubject } from '../subject.ts';
 import { readLogs } from './logs.ts';
 import { listNewcomers, type Newcomer } from './newcomers.ts';
-import type { ScopedReader, ToolResult } from './reader.ts';
+import { listFocusNamespaces, type ScopedReader, type ToolResult } from './reader.ts';
 import { describeSecretNames } from './secret-names.ts';
 
 /** The objects that an incident is most likely about. */
@@ -58,13 +58,12 @@ const logLimits = { detailed: { maxLength: 2000, bytes: 1_000_000 }, brief: { ma
  * @param cluster - Contains only what is in scope.
  * @param onset - When the first alert started. Without it, new clients are left out: a start time alone is no link.
  */
-export function findFocus(
-  cluster: ClusterState,
-  { scope, resource, diagnosis }: InvestigationSubject,
-  onset?: Instant,
-): Focus {
+export function findFocus(cluster: ClusterState, subject: InvestigationSubject, onset?: Instant): Focus {
+  const { scope, resource, diagnosis } = subject;
   const { namespace } = scope;
-  const { candidates } = findCandidates(cluster, namespace === undefined ? {} : { namespace }, []);
+  const candidates = listFocusNamespaces(subject).flatMap(
+    (name) => findCandidates(cluster, name === undefined ? {} : { namespace: name }, []).candidates,
+  );
   const toView = (object: KubeObject) => {
     const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
     return result?.is === 'found' ? result.view : undefined;

@@ -11,6 +11,16 @@ export const Name = z
 
 export const namespace = Name.optional().describe("Default: the incident's");
 
+/** Stands for every namespace in scope. */
+export const allNamespaces = '*';
+
+/** The namespace of a tool that can also list all of them. */
+export const anyNamespace = z
+  .string()
+  .refine((text) => text === allNamespaces || Name.safeParse(text).success, 'must be a namespace name or *')
+  .optional()
+  .describe("Default: the incident's. * means all that can be read");
+
 export const filter = z.string().max(200).optional().describe('Keeps what contains this text. Not a pattern');
 
 /** Creates a test that ignores case. It is applied after redaction, so that a match cannot confirm a guessed secret. */

@@ -1,10 +1,14 @@
 import * as z from 'zod';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../../../contracts/diagnosis/gaps.ts';
+import { isKnownKind, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds } from '../../../../contracts/kubernetes/core.ts';
-import { summarizeCustomResource } from '../../../../contracts/kubernetes/custom-resources.ts';
+import { maxConfigValueLength } from '../../../diagnosis/collect/sanitize.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import { findGrantRefusal, formatGrantName } from '../../../planning/kind-grants.ts';
 import type { ResourceType } from '../../../platform/ports/cluster.ts';
 import {
   joinLines,
@@ -15,17 +19,23 @@ import {
   renderObject,
   renderObjects,
   renderRevisions,
+  toJson,
 } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
-import { createMatcher, filter, Name, namespace, withOptions } from './inputs.ts';
-import { findDefaultNamespace, type ScopedReader, type ToolResult, toFailure, toNotice } from './reader.ts';
+import { allNamespaces, anyNamespace, createMatcher, filter, Name, withOptions } from './inputs.ts';
+import { findDefaultNamespace, type ScopedReader, type ToolResult, toFailure, toGap, toNotice } from './reader.ts';
+import { isCustomGroup } from './scope.ts';
 import { describeSecretNames } from './secret-names.ts';
 
 const ObjectsInput = z.strictObject({
   kind: Name.describe('Such as Service or Certificate.cert-manager.io'),
-  namespace,
+  namespace: anyNamespace,
   name: Name.optional().describe('Omit to list'),
   labels: z.string().max(300).optional().describe('Such as app=web,tier=db'),
+  ip: z
+    .union([z.ipv4(), z.ipv6()])
+    .optional()
+    .describe('Finds the pod with this address, by default in all namespaces'),
   fields: z
     .array(z.string().min(1).max(200))
     .max(8)
@@ -46,7 +56,7 @@ export const createObjectsTool = (reader: ScopedReader): AgentTool<ObjectsInput>
   run: (input) => readObjects(reader, input),
 });
 
-const EventsInput = z.strictObject({ namespace, filter });
+const EventsInput = z.strictObject({ namespace: anyNamespace, filter });
 
 /** Creates the tool that lists events. */
 export const createEventsTool = (reader: ScopedReader): AgentTool<z.infer<typeof EventsInput>> => ({
@@ -57,80 +67,100 @@ export const createEventsTool = (reader: ScopedReader): AgentTool<z.infer<typeof
 });
 
 const builtInTypes: readonly ResourceType[] = Kind.options.map((kind) => ({ kind, ...kinds[kind] }));
-const isSecretType = ({ kind, plural }: ResourceType): boolean => /^secrets?$/i.test(kind) || plural === 'secrets';
-/** Such kinds can hold credentials under any field name, so only their references and conditions are shown. */
-const sensitiveKind = /secret|token|credential|password|key(?:pair)?s?$/i;
 
 /** Finds a type by its kind or plural, optionally followed by its group, as `kubectl` does. */
 function findType(types: readonly ResourceType[], text: string): ResourceType | undefined {
   const [, name, wantedGroup] = /^([^.]*)(?:\.(.*))?$/.exec(text.toLowerCase()) ?? [];
   return types.find(
-    ({ kind, plural, group }) => (kind.toLowerCase() === name || plural === name) && (wantedGroup ?? group) === group,
+    ({ kind, plural, group }) =>
+      (kind.toLowerCase() === name || plural === name) && [undefined, group || 'core'].includes(wantedGroup),
   );
 }
 
 async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<ToolResult> {
-  const { name, labels, fields, filter } = input;
-  const { scope } = reader.context.subject;
-  if (/^secrets?(?:\.|$)/i.test(input.kind))
-    return describeSecretNames(reader, input.namespace ?? scope.namespace, { filter });
+  const { name, labels, ip, fields, filter } = input;
+  const given = input.namespace ?? (ip === undefined ? findDefaultNamespace(reader.context.subject) : undefined);
+  const wanted = given === allNamespaces ? undefined : given;
+  if (/^secrets?(?:\.(?:v1\.?|core)?)?$/i.test(input.kind)) return describeSecretNames(reader, wanted, { filter });
   if (/^endpoints(?:\.v1)?$/i.test(input.kind)) {
     // EndpointSlices replace Endpoints. Their names are generated, so a label selects those of a Service.
     const selector = [labels, name && `kubernetes.io/service-name=${name}`].filter(Boolean).join(',');
     return readObjects(reader, { ...input, kind: 'EndpointSlice', name: undefined, labels: selector });
   }
-  const builtIn = findType(builtInTypes, input.kind);
-  const served = builtIn ? [] : (await reader.listTypes()).filter((type) => !isSecretType(type));
-  const type = builtIn ?? findType(served, input.kind);
-  if (type === undefined) return describeUnknownKind(input.kind, served);
+  const type = findType(builtInTypes, input.kind) ?? findType(await reader.listTypes(), input.kind);
+  if (type === undefined) return describeUnknownKind(reader, input.kind);
+  const kind = nameKind(type);
+  if (ip !== undefined && kind !== 'Pod') return toNotice('incomplete call', '`ip` applies only to the kind Pod.');
 
-  const namespace = type.namespaced ? (input.namespace ?? findDefaultNamespace(reader.context.subject)) : undefined;
-  // A guess would report an existing object as absent.
-  if (type.namespaced && name !== undefined && namespace === undefined)
-    return toNotice('incomplete call', 'Set `namespace`: this investigation has no default.');
+  const namespace = type.namespaced ? wanted : undefined;
   const where = { ...(namespace !== undefined && { namespace }) };
-  const source =
-    name === undefined
-      ? `list ${type.kind} in ${namespace ?? 'all namespaces'}`
-      : formatObjectRef({ kind: type.kind, name, ...where });
-  const from = withOptions(source, { labels, fields, filter });
-  const kind = builtIn && Kind.parse(builtIn.kind);
-  const result = kind
-    ? await reader.read(name === undefined ? { verb: 'list', kind, ...where } : { verb: 'get', kind, name, ...where })
-    : await readOtherType(reader, type, { ...where, ...(name !== undefined && { name }) });
+  const explain = (from: string, result: QueryResult) =>
+    result.is === 'unknown' && parseGapReason(result.reason).is === 'forbidden'
+      ? toGap(from, describeMissingGrant(type, namespace))
+      : toFailure(from, result);
+  if (name === undefined) {
+    const from = withOptions(`list ${kind} in ${namespace ?? 'all namespaces'}`, { labels, ip, fields, filter });
+    const list = { kind, namespace, isClusterScoped: !type.namespaced };
+    const { result, isCut } = await reader.search(list, { labels, podIP: ip });
+    if (result.is !== 'objects') return explain(from, result);
+    return {
+      type: 'cluster',
+      from,
+      text: `${isCut ? `${cutList}\n` : ''}${describeList(result.objects, { ...input, namespace })}`,
+    };
+  }
 
+  // A guess would report an existing object as absent.
+  if (type.namespaced && namespace === undefined)
+    return toNotice('incomplete call', 'Set `namespace`, or list all namespaces with `filter`.');
+  const from = withOptions(formatObjectRef({ kind, name, ...where }), { fields, filter });
+  const result = await reader.read({ verb: 'get', kind, name, ...where });
   // The absence of an object is evidence. Its source differs from that of an object that exists.
   if (result.is === 'absent') return { type: 'cluster', from: `lookup of ${from}`, text: 'The object does not exist.' };
-  if (result.is === 'object') return { type: 'cluster', from, text: describeObject(reader, result.object, input) };
-  if (result.is === 'objects') return { type: 'cluster', from, text: describeList(result.objects, input) };
-  return toFailure(from, result);
+  if (result.is !== 'object') return explain(from, result);
+  const text = [describeObject(reader, result.object, input), ...describeCuts(result.object, input)].join('\n');
+  return { type: 'cluster', from, text };
 }
 
-async function readOtherType(
-  reader: ScopedReader,
-  type: ResourceType,
-  query: { namespace?: string; name?: string },
-): Promise<QueryResult> {
-  const result = await reader.readType(type, query);
-  if (result.is !== 'objects') return result;
-  const objects = sensitiveKind.test(type.kind) ? result.objects.map(omitContent) : result.objects;
-  if (query.name === undefined) return { is: 'objects', objects };
-  if (objects[0] !== undefined) return { is: 'object', object: objects[0] };
-  return type.namespaced ? { is: 'absent' } : { is: 'unknown', reason: 'it does not exist or is out of scope' };
+const cutList =
+  'Only a part of the list was read, so it may lack matches. Narrow it with `namespace`, `labels` or `ip`.';
+
+function describeCuts(object: KubeObject, { fields, filter }: ObjectsInput): string[] {
+  const isLong = !fields?.length && !filter && toJson(object).length > maxObservationLength;
+  // Masking changes the length of a value that was cut.
+  const hasLongValue = Object.values(asRecord(object.data)).some(
+    (value) => String(value).length > maxConfigValueLength / 2,
+  );
+  return [
+    ...(isLong ? ['The object was cut. Use `fields` or `filter` to see another part.'] : []),
+    ...(hasLongValue ? [`At most the first ${maxConfigValueLength} characters of a value can be read.`] : []),
+  ];
 }
 
-function omitContent(object: KubeObject): KubeObject {
-  const { apiVersion, kind, metadata } = object;
-  const { name, namespace } = metadata;
-  return summarizeCustomResource(object) ?? { apiVersion, kind, metadata: { name, namespace } };
+function describeMissingGrant(type: ResourceType, namespace: string | undefined): string {
+  const name = formatGrantName(type);
+  const where = type.namespaced
+    ? ` in ${namespace === undefined ? 'all namespaces at once' : `namespace ${namespace}`}`
+    : '';
+  const problem = `the reader identity may not read ${name}${where}`;
+  if (isKnownKind(nameKind(type))) return `${problem}. An owner grants that with \`mendgate clusters manifests\``;
+  if (findGrantRefusal(name, 'read') !== undefined) return problem;
+  return `${problem}. An owner grants that by adding \`--read ${name}\` to \`mendgate clusters manifests\``;
 }
 
-function describeUnknownKind(kind: string, served: readonly ResourceType[]): ToolResult {
-  const custom = served.filter(({ group }) => group.includes('.') && !group.endsWith('.k8s.io'));
+/** A kind is also unknown if the server of its API group does not answer. */
+async function describeUnknownKind(reader: ScopedReader, kind: string): Promise<ToolResult> {
+  const from = `kind ${kind}`;
+  const wanted = /\.(.+)/.exec(kind.toLowerCase())?.[1];
+  const broken = [...reader.unreadableGroups].filter(([group]) => group === (wanted ?? group));
+  const failures = broken.slice(0, 3).map(([group, reason]) => `the API group ${group} does not answer (${reason})`);
+  if (wanted !== undefined && failures[0] !== undefined) return toGap(from, failures[0]);
+  const gap = toGap(from, ['no such kind was found', ...failures].join(', and '));
+  const custom = (await reader.listTypes()).filter(({ group }) => isCustomGroup(group));
   const groups = Map.groupBy(custom, ({ group }) => group);
   const lines = [...groups].map(([group, types]) => `${group}: ${types.map((type) => type.kind).join(' ')}`);
-  const heading = `There is no kind ${kind}. Use the full name of a built-in kind, or a custom resource:`;
-  return toNotice('kinds', joinLines([heading, ...(lines.length > 0 ? lines : ['(none)'])], 3000));
+  const hint = 'Use the full name of a built-in kind, or a custom resource:';
+  return { ...gap, text: joinLines([gap.text, hint, ...(lines.length > 0 ? lines : ['(none)'])], 3000) };
 }
 
 function describeObject({ context }: ScopedReader, object: KubeObject, { fields, filter }: ObjectsInput): string {
@@ -142,15 +172,21 @@ function describeObject({ context }: ScopedReader, object: KubeObject, { fields,
   return result?.is === 'found' ? `${renderObject(object)}\n${renderRevisions(result.view)}` : renderObject(object);
 }
 
-function describeList(all: readonly KubeObject[], { labels = '', fields, filter }: ObjectsInput): string {
+function describeList(
+  all: readonly KubeObject[],
+  { namespace, labels = '', ip, fields, filter }: ObjectsInput,
+): string {
   const matches = createMatcher(filter);
   const wanted = labels.split(',').flatMap((pair) => (pair.trim() ? [pair.trim().split(/==?/)] : []));
-  const objects = all.filter(({ metadata }) =>
-    wanted.every(([key = '', value]) => {
-      const actual = metadata.labels?.[key];
-      return actual !== undefined && actual === (value ?? actual);
-    }),
+  const objects = all.filter(
+    ({ metadata, status }) =>
+      (ip === undefined || asRecord(status).podIP === ip) &&
+      wanted.every(([key = '', value]) => {
+        const actual = metadata.labels?.[key];
+        return actual !== undefined && actual === (value ?? actual);
+      }),
   );
-  if (objects[0]?.kind === 'Event' && !fields?.length) return joinLines(renderEvents(objects).filter(matches));
+  if (objects[0]?.kind === 'Event' && !fields?.length)
+    return joinLines(renderEvents(objects, namespace).filter(matches));
   return renderObjects(filter ? objects.filter((object) => matches(JSON.stringify(object))) : objects, fields);
 }

@@ -36,6 +36,7 @@ import { resolveReadScope } from './scope.ts';
  * Loads what an investigation of an incident is about, with its scope. It opens no client.
  *
  * @param user - Narrows the scope to the namespaces of this user's projects.
+ * @param connected - Narrows the scope to the namespaces to which the cluster's connection is limited.
  * @throws MendgateError `Unprocessable` if the incident has no diagnosis, `Forbidden` if the user cannot access it.
  */
 export async function loadSubject(
@@ -43,6 +44,7 @@ export async function loadSubject(
   incident: Incident,
   clusterState: ClusterStateRecord,
   user?: Principal,
+  connected?: readonly string[],
 ): Promise<InvestigationSubject> {
   const { tenant, id, cluster, project, diagnosis } = incident;
   if (user !== undefined && !canAccessProject(user, project))
@@ -50,8 +52,9 @@ export async function loadSubject(
   if (diagnosis === undefined)
     throw new MendgateError('Unprocessable', `incident ${id} has no diagnosis`, 'Wait for the investigation to end.');
   const projects = await listProjects(store, tenant);
+  const shared = (await settings.read(tenant, 'llm')).value.projectsMayRead;
   return {
-    scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user }),
+    scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user, shared, connected }),
     resource: listEntries(clusterState.aws)[0]?.object ?? incident.located?.resource ?? incident.resource,
     runbooks: await loadOfferedRunbooks(store, incident),
     inspector: await loadCommandInspector((await settings.read(tenant, 'guard')).value),
@@ -104,8 +107,9 @@ export async function openClients(
 ): Promise<ToolContext> {
   const { tenant, id: session, project } = incident;
   const now = user && ports.clock.now();
+  const connected = ports.inventory.clusters.find(({ id }) => id === incident.cluster)?.namespaces;
   const shared = {
-    subject: await loadSubject(ports, incident, clusterState, user),
+    subject: await loadSubject(ports, incident, clusterState, user, connected),
     settings: (await ports.settings.read(tenant, 'diagnosis')).value,
     sendLogs: await maySendLogs(ports.settings, tenant),
     now,

@@ -11,18 +11,25 @@ import {
 } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { isInNamespace, type SignalItem } from '../../../../contracts/diagnosis/signals.ts';
 import type { SearchResult } from '../../../../contracts/knowledge/search.ts';
+import { getShortKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import type { AnyKind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Observation } from '../../../../contracts/llm/investigation.ts';
 import { type LogScan, type ScanBudget, scanLog, toRecords } from '../../../diagnosis/collect/read-log.ts';
-import { openQuerySession, type QueryContext, toGapReason } from '../../../diagnosis/collect/run-queries.ts';
+import {
+  openQuerySession,
+  type QueryContext,
+  secretSources,
+  toGapReason,
+} from '../../../diagnosis/collect/run-queries.ts';
 import type { LogQuery } from '../../../evidence/types.ts';
-import type { Cluster, LogPeriod, ResourceType } from '../../../platform/ports/cluster.ts';
+import type { Cluster, ListSelector, LogPeriod, ResourceType } from '../../../platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../platform/ports/evidence-sources.ts';
 import type { Clock } from '../../../platform/ports/time.ts';
 import type { SourceToolCall } from '../../tool-call-audit.ts';
 import { omitTerminationMessages } from '../../without-logs.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import type { AwsScope } from './aws/account.ts';
-import { isInReadScope, limitObject, listScopeNamespaces, ownsCluster, type ReadScope, sharedKinds } from './scope.ts';
+import { describeReadScope, isInReadScope, isSharedKind, limitObject, ownsCluster, type ReadScope } from './scope.ts';
 
 /** An observation that has no ID yet. */
 export type ToolResult = Omit<Observation, 'id'>;
@@ -31,7 +38,7 @@ export type ToolResult = Omit<Observation, 'id'>;
 export interface ToolContext {
   subject: InvestigationSubject;
   /** An investigation has a cluster, an AWS account or both. */
-  cluster?: QueryContext['cluster'] & Pick<Cluster, 'listObjects' | 'listResourceTypes' | 'addressProber'>;
+  cluster?: QueryContext['cluster'] & Pick<Cluster, 'listResourceTypes' | 'addressProber'>;
   aws?: AwsScope | undefined;
   /** The evidence sources that apply to the incident. */
   sources?: readonly EvidenceClient[] | undefined;
@@ -54,16 +61,36 @@ export interface ScopedReader {
   read(query: EvidenceQuery): Promise<QueryResult>;
   /** Reads a period of a log. If that fails, it returns what the diagnosis collected, with the reason. */
   scanLog(query: LogQuery, period: LogPeriod, budget: ScanBudget): Promise<LogScan & { failure?: string }>;
-  /** Lists the objects of a type that `Kind` does not include, or the one with `name`. */
-  readType(type: ResourceType, query: { namespace?: string; name?: string }): Promise<QueryResult>;
+  /**
+   * Lists as many objects as fit in one call, so that a list of any size takes little memory. Unlike that of `read`, its
+   * result does not show that an object is absent if `isCut` is set. It may include objects that do not match `selector`.
+   */
+  search(list: ObjectList, selector?: ListSelector): Promise<{ result: QueryResult; isCut: boolean }>;
   /** Lists the types that the cluster serves. */
   listTypes(): Promise<ResourceType[]>;
+  /** After `listTypes`, the reason for each API group that did not answer. */
+  readonly unreadableGroups: ReadonlyMap<string, string>;
 }
+
+/** The objects of a kind in one namespace or, without one, in all. */
+interface ObjectList {
+  kind: AnyKind;
+  namespace?: string | undefined;
+  /** Set if the kind has no namespaces. */
+  isClusterScoped?: boolean;
+}
+
+/** About a thousand pods. */
+const maxListBytes = 8_000_000;
+/** It has room for the largest object. */
+const minListBytes = 2_000_000;
+/** A connection that is limited to some namespaces cannot list all at once, so each costs several requests. */
+const maxListedNamespaces = 20;
 
 /** How much of the pods' logs one reader may read. Redaction takes about 0.4 s of CPU time for each megabyte. */
 const maxLogBytes = 64_000_000;
 
-/** Creates a reader that sends each query, except those for logs, at most once. */
+/** Creates a reader that sends each query, except searches and those for logs, at most once. */
 export function createScopedReader(context: ToolContext): ScopedReader {
   const { subject, cluster, settings, sendLogs, now } = context;
   const { scope, clusterState } = subject;
@@ -76,18 +103,54 @@ export function createScopedReader(context: ToolContext): ScopedReader {
   const results = new Map<string, Promise<QueryResult>>();
   let types: Promise<ResourceType[]> | undefined;
 
-  function readOnce(key: string, namespace: string | undefined, run: () => Promise<QueryResult>) {
-    if (namespace !== undefined && !isInReadScope(scope, namespace)) return Promise.resolve(refuse(scope));
-    const result =
-      results.get(key) ??
-      run().then((found) => limitResult(scope, namespace, sendLogs ? found : omitTerminationMessages(found)));
-    results.set(key, result);
+  const unreadableGroups = new Map<string, string>();
+  let learned: Promise<unknown> | undefined;
+
+  const isRefused = (namespace: string | undefined) => namespace !== undefined && !isInReadScope(scope, namespace);
+  const limit = (query: EvidenceQuery, found: QueryResult) =>
+    limitResult(scope, query.namespace, sendLogs ? found : omitTerminationMessages(found));
+
+  function findRecorded(query: EvidenceQuery): QueryResult | undefined {
+    const earlier = now === undefined ? recorded.get(formatQuery(query)) : undefined;
+    return earlier?.is === 'unknown' ? undefined : earlier;
+  }
+
+  function read(query: EvidenceQuery): Promise<QueryResult> {
+    if (isRefused(query.namespace)) return Promise.resolve(refuse(scope));
+    const run = async () => limit(query, findRecorded(query) ?? (await session?.run(query)) ?? noCluster);
+    const result = results.get(formatQuery(query)) ?? run();
+    results.set(formatQuery(query), result);
     return result;
   }
 
-  async function runQuery(query: EvidenceQuery): Promise<QueryResult> {
-    const earlier = now === undefined ? recorded.get(formatQuery(query)) : undefined;
-    return earlier !== undefined && earlier.is !== 'unknown' ? earlier : ((await session?.run(query)) ?? noCluster);
+  async function searchList({ kind, namespace }: ObjectList, selector: ListSelector | undefined, bytes = maxListBytes) {
+    const query = { verb: 'list', kind, namespace } as const;
+    let isCut = false;
+    const onCut = () => void (isCut = true);
+    const options = { selector, omitManagedFields: true, limit: { bytes, onCut } };
+    const found = findRecorded(query) ?? (await enqueue(() => session?.run(query, options))) ?? noCluster;
+    return { result: limit(query, found), isCut };
+  }
+
+  async function search(list: ObjectList, selector?: ListSelector) {
+    if (isRefused(list.namespace)) return { result: refuse(scope), isCut: false };
+    if (list.namespace !== undefined || list.isClusterScoped) return searchList(list, selector);
+    const namespaces = scope.connectedNamespaces;
+    if (namespaces === undefined) {
+      // As for one namespace, the secrets in pods and ConfigMaps must be known before a result repeats them.
+      if (list.kind !== 'Pod')
+        await (learned ??= Promise.all(
+          secretSources.map((kind) => searchList({ kind }, undefined).then(() => undefined)),
+        ));
+      return searchList(list, selector);
+    }
+    const listed = namespaces.slice(0, maxListedNamespaces);
+    const parts = await Promise.all(
+      listed.map((namespace) =>
+        searchList({ ...list, namespace }, selector, Math.max(minListBytes, maxListBytes / listed.length)),
+      ),
+    );
+    return joinLists(parts, listed.length < namespaces.length);
   }
 
   async function scanLive(query: LogQuery, period: LogPeriod, budget: ScanBudget): Promise<LogScan | string> {
@@ -107,9 +170,11 @@ export function createScopedReader(context: ToolContext): ScopedReader {
 
   return {
     context,
-    read: (query) => readOnce(formatQuery(query), query.namespace, () => runQuery(query)),
+    read,
+    search,
+    unreadableGroups,
     async scanLog(query, period, budget) {
-      if (!isInReadScope(scope, query.namespace)) return { records: [], failure: refuse(scope).reason };
+      if (isRefused(query.namespace)) return { records: [], failure: refuse(scope).reason };
       const live = await enqueue(scanLive, query, period, budget).catch(toGapReason);
       if (typeof live !== 'string') return live;
       const known = now === undefined ? recorded.get(formatQuery({ verb: 'logs', ...query })) : undefined;
@@ -118,19 +183,23 @@ export function createScopedReader(context: ToolContext): ScopedReader {
       const parts = [...samples.map(({ text, age }) => ({ text, ...(age !== undefined && { ages: [age] }) })), known];
       return { records: parts.flatMap((part) => toRecords({ at }, part)), failure: live };
     },
-    readType: (type, query) =>
-      readOnce(JSON.stringify([type, query]), query.namespace, async () => {
-        if (session === undefined || cluster?.listObjects === undefined) return noCluster;
-        try {
-          return { is: 'objects', objects: await session.sanitize(query, await cluster.listObjects(type, query)) };
-        } catch (error) {
-          return { is: 'unknown', reason: toGapReason(error) };
-        }
-      }),
     listTypes() {
-      types ??= cluster?.listResourceTypes?.() ?? Promise.resolve([]);
+      const onUnreadable = (group: string, error: Error) => void unreadableGroups.set(group, toGapReason(error));
+      types ??= cluster?.listResourceTypes?.(onUnreadable) ?? Promise.resolve([]);
       return types;
     },
+  };
+}
+
+type Search = Awaited<ReturnType<ScopedReader['search']>>;
+
+/** Joins the lists of several namespaces. One that cannot be read cuts the result, unless none can. */
+function joinLists(parts: readonly Search[], isCut: boolean): Search {
+  const lists = parts.flatMap(({ result }): KubeObject[][] => (result.is === 'objects' ? [result.objects] : []));
+  if (parts[0] !== undefined && lists.length === 0) return parts[0];
+  return {
+    result: { is: 'objects', objects: lists.flat() },
+    isCut: isCut || lists.length < parts.length || parts.some((part) => part.isCut),
   };
 }
 
@@ -150,6 +219,14 @@ export const limitReads = (scope: ReadScope, reads: readonly RecordedQuery[]): R
     .filter(({ query }) => query.namespace === undefined || isInReadScope(scope, query.namespace))
     .map(({ query, result }) => ({ query, result: limitResult(scope, query.namespace, result) }));
 
+/** Lists the namespaces that the first message covers: the incident's, and those that the rules followed. Undefined means all. */
+export const listFocusNamespaces = ({ scope, clusterState }: InvestigationSubject): (string | undefined)[] =>
+  scope.namespace === undefined
+    ? [undefined]
+    : [...new Set([scope.namespace, ...(clusterState.calledNamespaces ?? [])])].filter((name) =>
+        isInReadScope(scope, name),
+      );
+
 /** Returns the incident's namespace or, without one, the only namespace in scope that has pods. */
 export function findDefaultNamespace({ scope, clusterState }: InvestigationSubject): string | undefined {
   const namespaces = clusterState.reads
@@ -162,9 +239,7 @@ export function findDefaultNamespace({ scope, clusterState }: InvestigationSubje
 const noCluster = { is: 'unknown', reason: 'there is no connection to a Kubernetes cluster' } as const;
 
 function refuse(scope: ReadScope): { is: 'unknown'; reason: string } {
-  const names = listScopeNamespaces(scope).join(', ');
-  const limit = names === '' ? 'cannot read this namespace' : `can read only namespace ${names}`;
-  return { is: 'unknown', reason: `this investigation ${limit}` };
+  return { is: 'unknown', reason: `this investigation can read ${describeReadScope(scope)}` };
 }
 
 /** A source can return more than it was asked for, and a list of all namespaces includes those of other projects. */
@@ -177,7 +252,10 @@ function limitResult(scope: ReadScope, namespace: string | undefined, result: Qu
     case 'objects':
       return { is: 'objects', objects: result.objects.flatMap((object) => limitObject(scope, object) ?? []) };
     case 'changes':
-      return { ...result, items: result.items.filter((change) => isChangeInScope(scope, change)) };
+      return {
+        ...result,
+        items: result.items.filter((change) => isChangeInScope(scope, change)).map(omitSecretValues),
+      };
     case 'metrics':
     case 'calls':
     case 'checks': {
@@ -192,6 +270,13 @@ function limitResult(scope: ReadScope, namespace: string | undefined, result: Qu
   }
 }
 
+/** The history has no Secrets, but a source such as an audit log can report their values. */
+function omitSecretValues(change: SignalItem<'changes'>): SignalItem<'changes'> {
+  if (getShortKind(change.object.kind) !== 'Secret') return change;
+  const { diff: _values, manifest: _object, ...rest } = change;
+  return rest;
+}
+
 function isSignalInScope(scope: ReadScope, item: SignalItem<'metrics' | 'calls' | 'checks'>): boolean {
   const { namespace } = (item.labels ?? item.target ?? item) as { namespace?: string };
   return namespace === undefined || isInReadScope(scope, namespace);
@@ -201,14 +286,21 @@ function isSignalInScope(scope: ReadScope, item: SignalItem<'metrics' | 'calls' 
 export function isChangeInScope(scope: ReadScope, change: SignalItem<'changes'>): boolean {
   const { kind, name, namespace = kind === 'Namespace' ? name : undefined } = change.object;
   if (namespace !== undefined) return isInReadScope(scope, namespace);
-  if (sharedKinds.has(kind)) return true;
+  if (isSharedKind(kind)) return true;
   const described = { ...change, apiVersion: 'v1', kind: 'Change', metadata: { name } };
+  if (scope.isPermitted === undefined) return true;
   return kind !== 'PersistentVolume' && ownsCluster(scope) && limitObject(scope, described) !== undefined;
 }
 
 /** Returns a result that the model cannot cite. */
 export const toNotice = (from: string, text: string): ToolResult => ({ type: 'notice', from, text });
 
+/** Tells the model, and later the user, why something could not be read. */
+export const toGap = (from: string, reason: string): ToolResult => ({
+  ...toNotice(from, addPeriod(`Could not be read: ${reason}`)),
+  gap: reason,
+});
+
 /** Explains a result that has no data. */
 export const toFailure = (from: string, result: QueryResult): ToolResult =>
-  toNotice(from, result.is === 'unknown' ? addPeriod(`Could not be read: ${result.reason}`) : 'Not available.');
+  result.is === 'unknown' ? toGap(from, result.reason) : toNotice(from, 'Not available.');

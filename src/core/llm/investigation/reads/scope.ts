@@ -1,42 +1,39 @@
 import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { truncateText } from '../../../../contracts/common/text.ts';
+import type { LlmSettings } from '../../../../contracts/config/llm.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { getShortKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../../../contracts/kubernetes/custom-resources.ts';
 import {
   canAccessProject,
   findOwningProject,
+  getProjectLimit,
   type Principal,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
-import { listConfiguredNamespaces } from '../../../diagnosis/collect/called-namespaces.ts';
-import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 
 /** What an investigation may read. None of it comes from a model, a log or other free text. */
 export interface ReadScope {
-  /** The incident's namespace. Without it, every permitted namespace is in scope. */
+  /** The incident's namespace. It is the default of a read, and does not limit one. */
   namespace?: string | undefined;
   workload?: string | undefined;
-  /** The other namespaces on the dependency path. */
-  related?: readonly string[];
-  /** Whether the project and the user may see a namespace or, for undefined, the whole cluster. Absent without projects. */
+  /** Whether a namespace or, for undefined, the cluster-scoped objects may be read. Absent if everything may. */
   isPermitted?: (namespace: string | undefined) => boolean;
-  /** The namespaces that may be read from a shared evidence source. Absent if the incident has no project. */
+  /** The namespaces that are known to be readable, for shared evidence sources. Absent if the incident has no project. */
   projectNamespaces?: readonly string[] | undefined;
+  /** The readable namespaces to which the cluster's connection is limited. Absent if it covers the whole cluster. */
+  connectedNamespaces?: readonly string[] | undefined;
+  /** Set if an owner lets every project read cluster-scoped custom resources. */
+  readsClusterResources?: boolean | undefined;
 }
 
 /** Whether the objects, logs and signals of a namespace may be read. */
-export const isInReadScope = ({ namespace, related = [], isPermitted }: ReadScope, name: string): boolean =>
-  (namespace === undefined || name === namespace || related.includes(name)) && (isPermitted?.(name) ?? true);
+export const isInReadScope = ({ isPermitted }: ReadScope, name: string): boolean => isPermitted?.(name) ?? true;
 
 /** Whether no other project owns the cluster-scoped objects. */
 export const ownsCluster = ({ isPermitted }: ReadScope): boolean => isPermitted?.(undefined) ?? true;
-
-/** Lists the namespaces in scope. An incident without a namespace has one entry, undefined, for all of them. */
-export const listScopeNamespaces = (scope: ReadScope): (string | undefined)[] =>
-  scope.namespace === undefined
-    ? [undefined]
-    : [scope.namespace, ...(scope.related ?? [])].filter((name) => isInReadScope(scope, name));
 
 /** Who owns what, and on whose behalf an investigation reads. */
 export interface Ownership {
@@ -44,52 +41,65 @@ export interface Ownership {
   cluster?: string | undefined;
   project?: string | undefined;
   user?: Principal | undefined;
+  /** The value of the setting `llm.projectsMayRead`. */
+  shared?: LlmSettings['projectsMayRead'];
+  /** The namespaces to which the cluster's connection is limited. Its other namespaces may be another tenant's. */
+  connected?: readonly string[] | undefined;
 }
 
 /**
- * Computes the scope of an incident. Another namespace is included only if a workload in scope is configured to call
- * it, and it has the same owner as the incident.
+ * Computes the scope of an incident: all that has the same owner as the incident, and what an owner shares with every
+ * project. For an incident without a project, that is all that no project owns.
  */
 export function resolveReadScope(
   { namespace, workload }: Pick<ReadScope, 'namespace' | 'workload'>,
-  record: ClusterStateRecord,
-  { projects, cluster, project, user }: Ownership = { projects: [] },
+  { calledNamespaces = [] }: ClusterStateRecord,
+  { projects, cluster, project, user, shared, connected }: Ownership = { projects: [] },
 ): ReadScope {
+  const scopes = projects.flatMap(({ scopes }) => scopes).filter((scope) => scope.cluster === cluster);
+  if (scopes.length === 0 && project === undefined && connected === undefined && !(user && getProjectLimit(user)))
+    return { namespace, workload };
+  const assigned = scopes.flatMap((scope) => scope.namespace ?? []);
+  const isMember = user === undefined || canAccessProject(user, project);
+  const common = isMember ? (shared?.namespaces ?? []).filter((name) => !assigned.includes(name)) : [];
   function isPermitted(name: string | undefined): boolean {
+    if (name !== undefined && connected?.includes(name) === false) return false;
+    if (name !== undefined && common.includes(name)) return true;
     const owner = findOwningProject(projects, { cluster, namespace: name });
     if (user !== undefined && !canAccessProject(user, owner)) return false;
     if (owner === project) return true;
-    // Only tenant-wide users see an incident without a project, and one about a node concerns all of its pods.
-    if (project === undefined) return namespace === undefined || name === namespace;
-    // A webhook can give its project to an incident in a namespace that no project owns.
-    return owner === undefined && name !== undefined && name === namespace;
+    // A webhook can give its project to an incident in a namespace that no project owns, and a project can be newer than an incident.
+    return name !== undefined && name === namespace && (owner === undefined || project === undefined);
   }
-  function listProjectNamespaces(reached: Iterable<string>): string[] | undefined {
-    if (project === undefined) return undefined;
-    const assigned = projects.flatMap(({ scopes }) => scopes).filter((scope) => scope.cluster === cluster);
-    const names = new Set([...reached, ...assigned.flatMap((scope) => scope.namespace ?? [])]);
-    return [...names].filter(isPermitted);
-  }
-  if (namespace === undefined) return { workload, isPermitted, projectNamespaces: listProjectNamespaces([]) };
-  const state = createClusterState(record);
-  const reached = new Set([namespace]);
-  for (const caller of reached)
-    for (const called of listConfiguredNamespaces(state, caller))
-      if (record.calledNamespaces?.includes(called) && isPermitted(called)) reached.add(called);
+  const known = new Set([namespace ?? [], calledNamespaces, assigned, common].flat());
   return {
     namespace,
     workload,
-    related: [...reached].slice(1),
     isPermitted,
-    projectNamespaces: listProjectNamespaces(reached),
+    projectNamespaces: project === undefined ? undefined : [...known].filter(isPermitted),
+    connectedNamespaces: connected?.filter(isPermitted),
+    readsClusterResources: isMember && shared?.clusterResources,
   };
 }
 
+/** Says which namespaces can be read, as the object of a sentence. */
+export function describeReadScope(scope: ReadScope): string {
+  if (scope.isPermitted === undefined) return 'every namespace';
+  const names = scope.connectedNamespaces ?? (ownsCluster(scope) ? undefined : scope.projectNamespaces);
+  if (names !== undefined)
+    return names.length > 0 ? `only namespace ${truncateText(names.join(', '), 500)}` : 'no namespace';
+  return 'every namespace except those of other projects';
+}
+
 /** Cluster-scoped kinds that the workloads of every project depend on. */
-export const sharedKinds: ReadonlySet<string> = new Set([
+const sharedKinds: ReadonlySet<string> = new Set([
   ...['Node', 'NodeMetrics', 'StorageClass', 'PriorityClass', 'IngressClass', 'RuntimeClass', 'GatewayClass'],
   ...['CSIDriver', 'APIService', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
 ]);
+
+/** Whether every project may see a kind. A custom kind with the name of a shared one is not shared. */
+export const isSharedKind = (kind: string): boolean =>
+  sharedKinds.has(getShortKind(kind)) && (!kind.includes('.') || kind.endsWith('.k8s.io'));
 
 /** Whether a rule's finding about a resource may be shown. */
 export function isResourceInScope(scope: ReadScope, resource: Pick<Resource, 'kind' | 'name' | 'namespace'>): boolean {
@@ -98,7 +108,7 @@ export function isResourceInScope(scope: ReadScope, resource: Pick<Resource, 'ki
   const { kind, name, namespace = kind === 'Namespace' ? name : undefined } = resource;
   if (namespace !== undefined) return isInReadScope(scope, namespace);
   // The diagnosis of a namespace includes only the volumes and other objects that its workloads depend on.
-  return sharedKinds.has(kind) || scope.namespace !== undefined || ownsCluster(scope);
+  return isSharedKind(kind) || scope.namespace !== undefined || ownsCluster(scope);
 }
 
 /** These fields of a node's status name the images and volumes of every project. */
@@ -107,7 +117,8 @@ const nodeInventory = new Set(['images', 'volumesInUse', 'volumesAttached']);
 /** Returns the part of an object that is in scope, or undefined if there is none. */
 export function limitObject(scope: ReadScope, object: KubeObject): KubeObject | undefined {
   const { apiVersion, kind, metadata } = object;
-  if (metadata.namespace !== undefined) return isInReadScope(scope, metadata.namespace) ? object : undefined;
+  if (metadata.namespace !== undefined)
+    return isInReadScope(scope, metadata.namespace) && !isForeignEvent(scope, object) ? object : undefined;
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
   if (group === '' && kind === 'Namespace') return isInReadScope(scope, metadata.name) ? object : undefined;
   if (group === '' && kind === 'PersistentVolume') {
@@ -118,11 +129,22 @@ export function limitObject(scope: ReadScope, object: KubeObject): KubeObject | 
     const status = Object.entries(asRecord(object.status)).filter(([field]) => !nodeInventory.has(field));
     return { ...object, status: Object.fromEntries(status) };
   }
-  if (sharedKinds.has(kind) && group.endsWith('.k8s.io')) return object;
+  if (isSharedKind(kind) && group.endsWith('.k8s.io')) return object;
   if (listNamedNamespaces(object).some((name) => scope.isPermitted?.(name) === false)) return undefined;
-  if (ownsCluster(scope)) return object;
+  if (ownsCluster(scope) || (scope.readsClusterResources && isCustomGroup(group))) return object;
   // Rules show every project the conditions of node pools, issuers and secret stores.
   return Object.hasOwn(customResources, group) ? summarizeCustomResource(object) : undefined;
+}
+
+/** Whether Kubernetes itself does not define an API group. */
+export const isCustomGroup = (group: string): boolean => group.includes('.') && !group.endsWith('.k8s.io');
+
+/** The events of cluster-scoped objects are stored in the namespace `default`, and do not say whose the object is. */
+function isForeignEvent({ isPermitted }: ReadScope, { metadata, involvedObject, regarding }: KubeObject): boolean {
+  const { kind, namespace } = asRecord(involvedObject ?? regarding);
+  if (isPermitted === undefined || typeof kind !== 'string') return false;
+  if (typeof namespace === 'string' && namespace !== '') return !isPermitted(namespace);
+  return metadata.namespace === 'default' && !isSharedKind(kind);
 }
 
 const listNamedNamespaces = (object: KubeObject): string[] =>

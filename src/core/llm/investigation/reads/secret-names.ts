@@ -20,8 +20,7 @@ export async function describeSecretNames(
   namespace: string | undefined,
   { filter, maxLength }: { filter?: string | undefined; maxLength?: number },
 ): Promise<ToolResult> {
-  if (namespace === undefined)
-    return toNotice('incomplete call', 'Set `namespace`: this investigation has no default.');
+  if (namespace === undefined) return toNotice('incomplete call', 'Set `namespace` to the name of one namespace.');
   const from = withOptions(`names of Secrets referred to in ${namespace}`, { filter });
   const results = await Promise.all(referringKinds.map((kind) => reader.read({ verb: 'list', kind, namespace })));
   if (results[0] && results.every(({ is }) => is !== 'objects')) return toFailure(from, results[0]);
