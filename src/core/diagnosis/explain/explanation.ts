@@ -1,7 +1,7 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { formatUtcMinute, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { formatTime, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
 import { isResponsive } from '../../../contracts/diagnosis/databases.ts';
+import { formatTime, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
