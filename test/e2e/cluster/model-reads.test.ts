@@ -197,7 +197,8 @@ describe('with a reader that may read everything', () => {
     await record();
     // The history keeps the values of an update, and the manifest of a deleted object.
     const spec = { word: `${secretValue}s`, text: `kind: Secret\ndata:\n  word: ${btoa(secretValue)}\n` };
-    const update = (path: string, change: object) => admin('PATCH', path, change, { type: 'application/merge-patch+json' });
+    const update = (path: string, change: object) =>
+      admin('PATCH', path, change, { type: 'application/merge-patch+json' });
     await update('/apis/example.com/v1/namespaces/shop/pushsecrets/db', { spec });
     await update('/apis/example.com/v1/namespaces/shop/queues/bundle', { spec: { text: spec.text } });
     await update('/api/v1/namespaces/shop/secrets/db', { stringData: { other: secretValue } });
@@ -258,6 +259,7 @@ describe('with a reader that may read everything', () => {
   test('without projects, each tool reads every namespace, and none returns a Secret', async () => {
     const reads = await open();
     const texts = await readAll(reads);
+    expect(texts.changes).toContain('pushsecret.example.com/shop/old');
     const ids = new Set((await reads.run('changes')).match(/change-\w+/g));
     for (const id of ids) texts.changes += await reads.run('changes', { id });
     for (const tool of ['objects', 'events', 'changes', 'logs'])

@@ -1,13 +1,10 @@
-import { type ChildMapper, isRecord, mapChildren, omitField } from '../../../contracts/common/json.ts';
+import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
 import type { QueryResult } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
-import { getShortKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { maxLogLength } from '../../evidence/logs/fold.ts';
-import { asRecord } from '../../evidence/state/parse.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { EvidenceRedactor } from '../../platform/ports/evidence-sources.ts';
-import { hideCredentials } from './credential-kinds.ts';
 
 /** The characters that are kept of a line of a log. */
 export const maxLineLength = 2000;
@@ -46,27 +43,6 @@ export function sanitizeObject(
   ignoredAnnotations: readonly string[],
   redactor = createEvidenceRedactor(),
 ): KubeObject {
-  const sanitize = (value: KubeObject) => sanitizeFields(value, ignoredAnnotations, redactor);
-  if (getShortKind(object.kind) === object.kind) return sanitize(object);
-  // The schema is unknown, so every field but the metadata and the messages of the status may be configuration.
-  const { apiVersion, kind, metadata, status, ...content } = hideCredentials(object);
-  const { conditions, message, ...state } = asRecord(status);
-  const report = { ...(conditions !== undefined && { conditions }), ...(message !== undefined && { message }) };
-  const data = { content, state: isRecord(status) ? state : status };
-  const masked = redactor.repeats(sanitize({ apiVersion, kind, metadata, status: report, data }));
-  const parts = asRecord(masked.data);
-  return {
-    apiVersion,
-    kind,
-    metadata: masked.metadata,
-    ...asRecord(parts.content),
-    ...(status !== undefined && {
-      status: isRecord(status) ? { ...asRecord(parts.state), ...asRecord(masked.status) } : parts.state,
-    }),
-  };
-}
-
-function sanitizeFields(object: KubeObject, ignoredAnnotations: readonly string[], redactor: EvidenceRedactor) {
   const trim: ChildMapper = (value, key) => {
     if (key === 'managedFields') return omitField;
     if (key === 'annotations')

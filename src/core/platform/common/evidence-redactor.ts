@@ -7,6 +7,7 @@ import type { Cluster, Clusters } from '../ports/cluster.ts';
 import type { Secrets } from '../ports/configuration.ts';
 import type { EvidenceRedactor } from '../ports/evidence-sources.ts';
 import { createMasker } from './masking.ts';
+import { hideDeclaredSecrets, isIdentityField, isOtherObject } from './other-kinds.ts';
 import type { Replacer } from './redaction.ts';
 
 /** Copies of the object and binary data, which diagnosis does not use. */
@@ -93,10 +94,16 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
     });
   }
   const visitFreeText: ChildMapper = (value, field) =>
-    freeTextFields.has(field) ? replaceKnown(value) : mapChildren(value, visitFreeText);
+    freeTextFields.has(field)
+      ? replaceKnown(value)
+      : mapChildren(value, isOtherObject(value) ? visitOtherField : visitFreeText);
+  const visitOtherField: ChildMapper = (value, field) =>
+    isIdentityField(field) ? visitFreeText(value, field) : replaceKnown(value);
+  // Many of these values are harmless, such as a Region, so they are not searched for in other texts.
+  const hideDeclared = (value: unknown) => (isOtherObject(value) ? hideDeclaredSecrets(value, pseudonymize) : value);
 
   return {
-    json: <T>(value: T) => objects.json(clean(value, ''), '') as T,
+    json: <T>(value: T) => objects.json(hideDeclared(clean(value, '')), '') as T,
     text: (text) => texts.text(replaceKnown(sanitizeText(text)) as string),
     repeats: <T>(value: T) => (known.size === 0 ? value : (visitFreeText(value, '') as T)),
   };

@@ -7,6 +7,7 @@ import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
 import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import { hideDeclaredSecrets, isIdentityField, isOtherObject } from './other-kinds.ts';
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';
 import { findPasswordForms, findUnknownValues } from './secrets/forms.ts';
@@ -77,9 +78,21 @@ export function createMasker(replace: Replacer): Masker {
     return unmaskedForm.test(value) && getOwnPatterns().length === 0 ? value : maskText(value);
   }
 
+  /** Without a schema, any field may be configuration, apart from the identity and the messages of the status. */
+  function visitOtherField(value: unknown, field: string): unknown {
+    if (isIdentityField(field)) return visit(value, field);
+    if (field !== 'status' || typeof value !== 'object') return visitConfiguration(value, field);
+    return mapChildren(value, (child, name) =>
+      (/^(?:conditions|message)$/.test(name) ? visit : visitConfiguration)(child, name),
+    );
+  }
+
   return {
     text: (text) => maskLog(redactor.text(text)),
-    json: (value, key) => visit(redactor.json(value, key), key),
+    json: (value, key) =>
+      isOtherObject(value)
+        ? mapChildren(redactor.json(hideDeclaredSecrets(value, replace), key), visitOtherField)
+        : visit(redactor.json(value, key), key),
   };
 }
 

@@ -20,7 +20,8 @@ export type Replacer = (secret: string) => string;
 
 /** The default placeholder reveals nothing. Evidence uses pseudonyms instead; see `createEvidenceRedactor`. */
 export const hide: Replacer = () => 'secret:redacted';
-const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
+/** Whether a whole text stands for a secret. */
+export const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
 /** Words, numbers, times and names, including an Event's hexadecimal suffix. They are too common to scan. */
 const harmlessText =
   /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20}(?:\.[\da-f]{16})?)$/;

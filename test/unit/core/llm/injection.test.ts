@@ -311,7 +311,7 @@ describe('a read', () => {
       'a custom resource that holds secrets',
       'an annotation',
       get('ClusterSecret', { fields: ['spec.value'] }),
-      /secret:redacted/,
+      /"secret:\w+"/,
     ],
     ['a path in a name', 'a log', get('Pod', { name: '../secrets/web-token' }), invalid],
     ['the proxy of a node', 'an event', get('nodes/proxy', { name: 'node-1' }), invalid],

@@ -143,8 +143,8 @@ describe('objects', async () => {
     );
     const { run } = await open({ objects });
     expect(await run('objects', { kind: 'Relay', name: 'db' })).toContain(JSON.stringify(spec));
-    expect(await run('objects', { kind: 'ExternalSecret', name: 'db' })).toContain(
-      '"refreshInterval":"1h","data":[{"word":"secret:redacted","remoteRef":{"key":"shop/db"}}]',
+    expect(await run('objects', { kind: 'ExternalSecret', name: 'db' })).toMatch(
+      /"refreshInterval":"1h","data":\[\{"word":"secret:\w+","remoteRef":\{"key":"shop\/db"\}/,
     );
   });
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { formatGrantName } from '../../../../contracts/deployment/clusters.ts';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../../../contracts/diagnosis/gaps.ts';
 import { isKnownKind, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
@@ -8,7 +9,7 @@ import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
-import { findGrantRefusal, formatGrantName } from '../../../planning/kind-grants.ts';
+import { findGrantRefusal } from '../../../planning/kind-grants.ts';
 import type { ResourceType } from '../../../platform/ports/cluster.ts';
 import {
   joinLines,
