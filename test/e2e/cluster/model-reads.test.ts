@@ -264,7 +264,7 @@ describe('with a reader that may read everything', () => {
     for (const id of ids) texts.changes += await reads.run('changes', { id });
     for (const tool of ['objects', 'events', 'changes', 'logs'])
       for (const name of [foreign, 'export', 'resolver']) expect(texts[tool], tool).toContain(name);
-    expect(texts.overview).not.toMatch(/salary|export|resolver/);
+    expect(texts.overview).not.toMatch(/payroll\/|export|resolver/);
     expect(
       Object.values(texts)
         .join('\n')

@@ -11,7 +11,7 @@ import {
 } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { isInNamespace, type SignalItem } from '../../../../contracts/diagnosis/signals.ts';
 import type { SearchResult } from '../../../../contracts/knowledge/search.ts';
-import { getShortKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { getShortKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Observation } from '../../../../contracts/llm/investigation.ts';
 import { type LogScan, type ScanBudget, scanLog, toRecords } from '../../../diagnosis/collect/read-log.ts';
@@ -289,7 +289,12 @@ export function isChangeInScope(scope: ReadScope, change: SignalItem<'changes'>)
   if (isSharedKind(kind)) return true;
   const described = { ...change, apiVersion: 'v1', kind: 'Change', metadata: { name } };
   if (scope.isPermitted === undefined) return true;
-  return kind !== 'PersistentVolume' && ownsCluster(scope) && limitObject(scope, described) !== undefined;
+  return (
+    isKnownKind(kind) &&
+    kind !== 'PersistentVolume' &&
+    ownsCluster(scope) &&
+    limitObject(scope, described) !== undefined
+  );
 }
 
 /** Returns a result that the model cannot cite. */
