@@ -1,7 +1,6 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
-import { omitObjectedCommands } from '../approvals/objections.ts';
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
@@ -13,6 +12,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { loadOverview } from './details.ts';
+import { omitObjectedCommands } from './objections.ts';
 
 type Readers = Parameters<typeof loadOverview>[2];
 

@@ -1,12 +1,12 @@
 import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { matchesQuery } from '../../contracts/incidents/filter.ts';
-import { omitObjectedCommands } from '../approvals/objections.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { readEvidencePage } from '../incidents/evidence-viewer/read-page.ts';
 import { exportSnapshot } from '../incidents/evidence-viewer/snapshot.ts';
+import { omitObjectedCommands } from '../incidents/objections.ts';
 import { loadSubmissionStatus } from '../incidents/proposals/submissions/status.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { recordChange } from '../platform/store/audit/record-change.ts';

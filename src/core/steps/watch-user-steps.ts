@@ -4,7 +4,6 @@ import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts
 import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
 import type { Verification } from '../../contracts/remediation/verification.ts';
 import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
-import { findObjections } from '../approvals/objections.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { StepState } from '../execution/executors/executor.ts';
@@ -22,6 +21,7 @@ import { createCheckContext } from '../execution/verification/context.ts';
 import { postponeStart } from '../execution/verification/earlier-baseline.ts';
 import { startVerification } from '../execution/verification/measure.ts';
 import { settleSeconds } from '../execution/verification/schedule.ts';
+import { findObjections } from '../incidents/objections.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,

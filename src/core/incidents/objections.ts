@@ -3,14 +3,14 @@ import { type ChildMapper, mapChildren, omitField } from '../../contracts/common
 import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
-import type { RemediationContext } from '../incidents/remediation.ts';
+import { loadRoster } from '../approvals/quorum.ts';
 import { decideAgain } from '../learning/track-record.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { getProposalFacts, type PolicyFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
-import { loadRoster } from './quorum.ts';
+import type { RemediationContext } from './remediation.ts';
 
 const killSwitchObjection = 'The kill switch is on.';
 
