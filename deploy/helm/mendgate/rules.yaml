@@ -539,6 +539,12 @@ groups:
           - create
           - delete
       - apiGroups:
+          - discovery.k8s.io
+        resources:
+          - endpointslices
+        verbs:
+          - delete
+      - apiGroups:
           - ""
         resources:
           - serviceaccounts
@@ -552,6 +558,12 @@ groups:
           - services
         verbs:
           - create
+          - delete
+      - apiGroups:
+          - discovery.k8s.io
+        resources:
+          - endpointslices
+        verbs:
           - delete
       - apiGroups:
           - ""
@@ -750,6 +762,12 @@ groups:
         resources:
           - pods
         verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
           - create
     executor:
       - apiGroups:
@@ -765,6 +783,12 @@ groups:
         verbs:
           - patch
           - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
           - delete
   nodes:
     namespaced: false
@@ -911,9 +935,27 @@ groups:
       - apiGroups:
           - apps
         resources:
+          - replicasets
+        verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+      - apiGroups:
+          - apps
+        resources:
           - statefulsets
         verbs:
           - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - controllerrevisions
+        verbs:
           - delete
       - apiGroups:
           - apps
@@ -928,6 +970,12 @@ groups:
           - cronjobs
         verbs:
           - create
+          - delete
+      - apiGroups:
+          - batch
+        resources:
+          - jobs
+        verbs:
           - delete
       - apiGroups:
           - argoproj.io
@@ -953,9 +1001,27 @@ groups:
       - apiGroups:
           - apps
         resources:
+          - replicasets
+        verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+      - apiGroups:
+          - apps
+        resources:
           - statefulsets
         verbs:
           - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - controllerrevisions
+        verbs:
           - delete
       - apiGroups:
           - apps
@@ -970,6 +1036,12 @@ groups:
           - cronjobs
         verbs:
           - create
+          - delete
+      - apiGroups:
+          - batch
+        resources:
+          - jobs
+        verbs:
           - delete
       - apiGroups:
           - argoproj.io
@@ -1116,3 +1188,90 @@ kinds:
       - pods
     verbs:
       - create
+  dependents:
+    services.core:
+      - apiGroups:
+          - discovery.k8s.io
+        resources:
+          - endpointslices
+        verbs:
+          - delete
+    deployments.apps:
+      - apiGroups:
+          - apps
+        resources:
+          - replicasets
+        verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+    replicasets.apps:
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+    statefulsets.apps:
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - controllerrevisions
+        verbs:
+          - delete
+    daemonsets.apps:
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - controllerrevisions
+        verbs:
+          - delete
+    jobs.batch:
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+    cronjobs.batch:
+      - apiGroups:
+          - batch
+        resources:
+          - jobs
+        verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete
+    rollouts.argoproj.io:
+      - apiGroups:
+          - apps
+        resources:
+          - replicasets
+        verbs:
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - delete

@@ -142,9 +142,7 @@ export function createKubernetesCluster(
     },
 
     async delete(ref, uid, options) {
-      // Without a propagation policy, deleting a Job would orphan its pods.
-      const body = { ...buildDeleteOptions(uid, options), propagationPolicy: 'Background' };
-      const response = await sendJson('DELETE', await findPath(ref), body, options);
+      const response = await sendJson('DELETE', await findPath(ref), buildDeleteOptions(uid, options), options);
       if (isAccepted(response)) return 'deleted';
       if (isObjectNotFound(response)) return 'absent';
       if (response.status === 409 && (await get(ref))?.metadata.uid !== uid) return 'absent';
@@ -198,8 +196,12 @@ function buildWriteQuery({ dryRun, manager }: WriteOptions): URLSearchParams {
 
 const isAccepted = ({ status }: { status: number }): boolean => status >= 200 && status <= 202;
 
-/** The API server ignores the query of a DELETE that has a body, so `dryRun` must be set here. */
+/**
+ * Any other propagation policy would let the garbage collector delete a Secret or a RoleBinding that the object owns.
+ * The API server ignores the query of a DELETE that has a body, so `dryRun` must be set here.
+ */
 const buildDeleteOptions = (uid: string, { dryRun }: WriteOptions) => ({
   preconditions: { uid },
+  propagationPolicy: 'Orphan',
   ...(dryRun && { dryRun: ['All'] }),
 });

@@ -1,8 +1,9 @@
 import { formatOwnManager, proposalAnnotation } from '../changes/change.ts';
 import { isRecord, type PatchOp } from '../common/json.ts';
 import { hasPlaceholder } from '../common/placeholders.ts';
-import { getKindGroup, getShortKind, toApiObject } from '../kubernetes/any-kind.ts';
+import { getKindGroup, getShortKind, isKnownKind, toApiObject } from '../kubernetes/any-kind.ts';
 import { Kind, kinds, type ObjectRef } from '../kubernetes/core.ts';
+import { listGeneratedKinds } from '../kubernetes/dependents.ts';
 import type { CreateStep, DeleteStep, EvictStep, KubernetesStep, PatchStep } from '../remediation/step.ts';
 import type { CommandLocation } from './location.ts';
 import { formatList, formatManifestFiller, formatPatchFiller } from './masked-values.ts';
@@ -20,7 +21,7 @@ export function renderKubernetesStep(
     case 'kubernetes.create':
       return direction === 'forward' ? renderCreation(step, location) : renderRemoval(step, location);
     case 'kubernetes.delete':
-      return renderDeletion(step, location);
+      return direction === 'forward' ? renderDeletion(step, location) : renderCreation(step, location);
     case 'kubernetes.evict':
       return renderEvictions(step, location);
   }
@@ -104,7 +105,7 @@ function narrowTests(ops: readonly PatchOp[]): PatchOp[] {
   ];
 }
 
-function renderCreation({ ref, manifest }: CreateStep, location: CommandLocation): string {
+function renderCreation({ ref, manifest = {} }: CreateStep | DeleteStep, location: CommandLocation): string {
   const marked = toApiObject(location.proposal === undefined ? manifest : addAnnotation(manifest, location.proposal));
   const create = formatKubectl(location, ref.namespace, 'create', ...nameManager(location), '-f', '-');
   if (hasPlaceholder(marked)) return `${formatManifestFiller(marked)} |\n${create}`;
@@ -130,9 +131,22 @@ function renderRemoval({ ref }: CreateStep, location: CommandLocation): string {
   );
 }
 
-/** Only a raw request can have a precondition. Without a propagation policy, deleting a Job would orphan its pods. */
-function renderDeletion({ ref, uid }: DeleteStep, location: CommandLocation): string {
-  const options = formatJson({ preconditions: { uid }, propagationPolicy: 'Background' });
+/** Only a raw request can have a precondition, and only a known kind has a known path. */
+function renderDeletion({ ref, uid, effect, isForced }: DeleteStep, location: CommandLocation): string {
+  if (!isKnownKind(ref.kind)) {
+    const read = formatVerb('get', ref, location, '-o', 'jsonpath={.metadata.uid}');
+    return formatScript(
+      requireOutput(read, formatWords(uid), describeStale(`${ref.kind} ${ref.name}`)),
+      formatVerb('delete', ref, location, '--wait=false'),
+    );
+  }
+  // A deletion that is called reversible keeps the dependents, unless its controller has created some that must go too.
+  const keepsDependents = effect === 'reversible' && listGeneratedKinds(ref.kind).length === 0;
+  const options = formatJson({
+    preconditions: { uid },
+    propagationPolicy: keepsDependents ? 'Orphan' : 'Background',
+    ...(isForced && { gracePeriodSeconds: 0 }),
+  });
   const remove = formatKubectl(location, undefined, 'delete', '--raw', formatPath(ref), '-f', '-');
   return chain(
     `${formatWords('printf', '%s', options)} |\n${remove} >/dev/null`,

@@ -8,7 +8,6 @@ const generatedKinds: Readonly<Record<string, readonly Kind[]>> = {
   Deployment: ['ReplicaSet'],
   Rollout: ['ReplicaSet'],
   ReplicaSet: ['Pod'],
-  'ReplicationController.core': ['Pod'],
   StatefulSet: ['Pod', 'ControllerRevision'],
   DaemonSet: ['Pod', 'ControllerRevision'],
   CronJob: ['Job'],
@@ -36,7 +35,7 @@ export const listFinalizers = ({ metadata: { finalizers } }: KubeObject): string
   (Array.isArray(finalizers) ? finalizers.map(String) : []).filter((name) => name !== 'orphan');
 
 /** Says in a predicate what an object that is being deleted still waits for. */
-export function describeTermination(object: KubeObject): string {
+export function describePendingDeletion(object: KubeObject): string {
   const finalizers = listFinalizers(object);
   return `is terminating${finalizers.length > 0 ? ` (finalizers: ${finalizers.join(', ')})` : ''}`;
 }

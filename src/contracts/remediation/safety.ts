@@ -31,6 +31,7 @@ export const SafetyRuleId = z.enum([
   'revision-age',
   'migration',
   'recreation',
+  'deletion',
   'restriction',
   'access',
   'pending-edits',

@@ -5,6 +5,8 @@ import { ValueSource } from './value-source.ts';
 
 /** The action that edits any fields of one object. */
 export const patchActionId = 'object.patch';
+/** The action that deletes one object of any kind. */
+export const deleteActionId = 'object.delete';
 /** The action that runs other actions in order, as one plan. It is not in the catalog. */
 export const sequenceActionId = 'plan.sequence';
 /** An approver must be able to follow the whole plan. */

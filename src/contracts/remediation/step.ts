@@ -67,13 +67,19 @@ export const CreateStep = StepBase.extend({
 });
 export type CreateStep = z.infer<typeof CreateStep>;
 
-/** Deletes the object with this UID and waits until it is gone. */
+/** Deletes the object with this UID and waits until it is gone. The rollback creates it again, if it has a `manifest`. */
 export const DeleteStep = StepBase.extend({
   type: z.literal('kubernetes.delete'),
   ref: ObjectRef,
   uid: z.string(),
   /** If set, an object whose content has another hash is kept. */
   contentHash: z.string().optional(),
+  /** What creates the object again. An object that no longer matches it is kept. */
+  manifest: z.record(z.string(), Json).optional(),
+  /** The visible objects that are deleted with it. The replacement of a pod or Job, and an undo, have no list. */
+  dependents: z.array(Resource).optional(),
+  /** Set if a user removes a pod without waiting for its kubelet. */
+  isForced: z.literal(true).optional(),
 });
 export type DeleteStep = z.infer<typeof DeleteStep>;
 
@@ -211,10 +217,12 @@ export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser 
 
 /**
  * Whether a user runs the undo of a step. Nobody has confirmed the text of a command's undo, whoever ran the command. An
- * operator may destroy data when its custom resource is deleted again.
+ * operator may destroy data when its custom resource is deleted again, and token Secrets go with their ServiceAccount.
  */
 export const isUndoneByUser = (step: PlanStep): boolean =>
-  isUserStep(step) || step.type === 'command' || (step.type === 'kubernetes.create' && !isKnownKind(step.ref.kind));
+  isUserStep(step) ||
+  step.type === 'command' ||
+  (step.type === 'kubernetes.create' && (!isKnownKind(step.ref.kind) || step.ref.kind === 'ServiceAccount'));
 
 /** Whether a user runs every step of a plan. It then needs no approval, because the user's credentials authorize it. */
 export const isSuggested = (plan: {

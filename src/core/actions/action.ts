@@ -5,7 +5,7 @@ import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
 import type { AwsStep, CommandStep, FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import type { PatchOptions } from './kubernetes-steps.ts';
+import type { DeleteOptions, PatchOptions } from './kubernetes-steps.ts';
 
 /** The reason that an action does not apply, as a message for the user. */
 export interface ActionRefusal {
@@ -28,7 +28,8 @@ export type Write = {
 } & Pick<PlanStep, 'fieldSources' | 'byUser'> &
   (
     | ({ verb: 'patch'; changes: FieldChange[] } & PatchOptions)
-    | { verb: 'create' | 'delete' }
+    | { verb: 'create' }
+    | ({ verb: 'delete' } & DeleteOptions)
     /** With `pods`, `object` is their node or workload. */
     | { verb: 'evict'; pods?: readonly KubeObject[] }
   );

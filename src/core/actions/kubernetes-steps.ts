@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import { ownsClaims } from '../../contracts/kubernetes/dependents.ts';
 import type {
   CreateStep,
   DeleteStep,
@@ -59,14 +60,33 @@ export function buildCreateStep(object: KubeObject, options: StepOptions): Creat
   return { type: 'kubernetes.create', ...buildBase('Create', object, options), manifest };
 }
 
-/** Builds an irreversible step that deletes this instance of an object. */
-export function buildDeleteStep(object: KubeObject, options: Omit<StepOptions, 'irreversible'>): DeleteStep {
+/** What a deletion records besides its object. */
+export type DeleteOptions = Pick<DeleteStep, 'dependents' | 'isForced'> & { manifest?: KubeObject };
+
+/** Builds a step that deletes this instance of an object. Without a manifest, it is irreversible. */
+export function buildDeleteStep(
+  object: KubeObject,
+  { manifest, dependents, isForced, ...options }: Omit<StepOptions, 'irreversible'> & DeleteOptions,
+): DeleteStep {
   return {
     type: 'kubernetes.delete',
-    ...buildBase('Delete', object, { ...options, irreversible: true }),
+    ...leaveCascade([object]),
+    ...buildBase('Delete', object, { ...options, irreversible: manifest === undefined }),
     uid: requireUid(object),
     timeoutSeconds: removalTimeoutSeconds,
+    ...(manifest && { manifest: copyAsJson(manifest) as CreateStep['manifest'] }),
+    ...(dependents && { dependents }),
+    ...(isForced && { isForced }),
   };
+}
+
+/** Leaves a removal to a user if Kubernetes would go on to delete objects that Mendgate cannot see. */
+function leaveCascade(removed: readonly KubeObject[]): Pick<PlanStep, 'byUser'> {
+  if (removed.some(({ kind }) => kind === 'ServiceAccount'))
+    return { byUser: { reason: 'the token Secrets of a ServiceAccount are deleted with it' } };
+  const owner = removed.find(ownsClaims);
+  const reason = `${owner?.kind} ${owner?.metadata.name} has a volume or device claim that must be deleted with it`;
+  return owner ? { byUser: { reason } } : {};
 }
 
 /**
@@ -82,6 +102,7 @@ export function buildEvictStep(
   const names = pods.length === 1 ? `pod ${pods[0]?.metadata.name}` : `${pods.length} pods`;
   return {
     type: 'kubernetes.evict',
+    ...leaveCascade(pods),
     ...buildBase(owner.kind === 'Pod' ? 'Evict' : `Evict ${names} of`, owner, { ...options, irreversible: true }),
     pods: pods.map((pod) => ({
       namespace: pod.metadata.namespace ?? '',

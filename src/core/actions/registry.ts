@@ -6,6 +6,7 @@ import { redeployService, rollBackAlias, scaleService, setGroupSize, setNodeGrou
 import { growStorage, redriveQueue } from './aws/data.ts';
 import { setSettings } from './aws/set.ts';
 import { recreateObject, revertChange } from './changes/release.ts';
+import { deleteObject } from './objects/deletion.ts';
 import { objectActions } from './objects/registry.ts';
 import { patchObject } from './patch-object.ts';
 import { runCommand } from './run-command.ts';
@@ -47,6 +48,7 @@ export const actions: readonly Action[] = [
   resumeRollout,
   ...objectActions,
   patchObject,
+  deleteObject,
   revertChange,
   recreateObject,
   setSettings,

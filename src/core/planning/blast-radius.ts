@@ -83,7 +83,7 @@ function listAffectedPods(cluster: ClusterState, object: KubeObject): PodGroup[]
 }
 
 function affectsPod(cluster: ClusterState, object: KubeObject, pod: Pod): boolean {
-  const { name } = object.metadata;
+  const { name, namespace, labels } = object.metadata;
   const spec = asRecord(object.spec);
   switch (object.kind) {
     case 'Pod':
@@ -92,6 +92,10 @@ function affectsPod(cluster: ClusterState, object: KubeObject, pod: Pod): boolea
       return pod.spec.nodeName === name && !isDaemonOrStaticPod(pod);
     case 'Service':
       return selectsLabels(object, pod.metadata.labels ?? {});
+    case 'EndpointSlice': {
+      const service = getServicesByName(cluster, namespace)?.get(labels?.['kubernetes.io/service-name'] ?? '');
+      return service !== undefined && affectsPod(cluster, service, pod);
+    }
     case 'Ingress':
     case 'HTTPRoute':
       return getRouteBackends(object)

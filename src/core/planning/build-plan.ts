@@ -346,6 +346,7 @@ function describeStepRollback(step: PlanStep): string {
   const name = `${step.ref.kind} ${step.ref.name}`;
   if (step.type === 'command') return `A user runs the undo of "${step.title}".`;
   if (step.type === 'kubernetes.create') return `Delete ${name}.`;
+  if (step.type === 'kubernetes.delete') return `Create ${name} again from its saved manifest.`;
   const restore = `Restore the previous values of ${name}, unless another client has made a conflicting edit.`;
   return step.type === 'kubernetes.patch' && step.rollBackPods
     ? `${restore} Delete the unready pods of the failed revision.`

@@ -29,6 +29,13 @@ export function renderDiff(write: Write): string {
     return renderFields(object, before, after);
   }
   if (write.verb === 'create') return renderFields(object, undefined, mask(object));
+  if (write.verb === 'delete' && write.dependents) {
+    const { manifest = { kind: object.kind, metadata: { name: object.metadata.name } }, dependents } = write;
+    const others = dependents.length > 0 && {
+      'deleted with it': dependents.map(({ kind, ...metadata }) => formatObjectRef({ kind, metadata })),
+    };
+    return renderFields(object, mask({ ...manifest, ...others }), undefined);
+  }
   const removed = (write.verb === 'evict' && write.pods) || [object];
   return renderFields(object, mask(removed.map(formatObjectRef)), undefined);
 }

@@ -4,6 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
 import { kinds } from '../../contracts/kubernetes/core.ts';
+import { listKindsDeletedWith } from '../../contracts/kubernetes/dependents.ts';
 import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
 
 const matchAny = (types: readonly { group: string; plural: string }[]): string =>
@@ -22,6 +23,21 @@ const protectedPattern = protectedKinds
   ])
   .join('|')
   .replaceAll('.', '[.]');
+
+/** Mendgate deletes what a controller has created itself, instead of leaving that to the garbage collector. */
+export const listDependentRules = (kind: string): RbacRule[] =>
+  listKindsDeletedWith(kind).map((item) => ({
+    apiGroup: kinds[item].group,
+    resources: [kinds[item].plural],
+    verbs: ['delete'],
+  }));
+
+/** The further rules that the grant of each kind needs. */
+export const dependentRules: Readonly<Record<string, RbacRule[]>> = Object.fromEntries(
+  Object.entries(kinds)
+    .map(([kind, type]) => [formatGrantName(type), listDependentRules(kind)] as const)
+    .filter(([, rules]) => rules.length > 0),
+);
 
 /**
  * What decides whether a kind can be granted, and which rules it then gets. It is data, so that the Helm chart can apply
@@ -100,7 +116,7 @@ export function resolveReads(requests: readonly string[]): RbacRule[] {
  * @throws MendgateError `InvalidInput` for a kind that cannot be granted, or without namespaces.
  */
 export function resolveKindGrant(name: string, namespaces: readonly string[] | undefined): GroupGrant {
-  const executor = [buildRule(name, 'write')];
+  const executor = [buildRule(name, 'write'), ...(dependentRules[name] ?? [])];
   if (namespaces === undefined)
     throw new MendgateError('InvalidInput', `the grant of ${name} names no namespaces`, `Write ${name}=shop,billing.`);
   const dryRun = hasPodTemplate(name) ? [...executor, podDryRunRule] : executor;

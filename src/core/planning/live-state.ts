@@ -15,6 +15,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules } from '../actions/action.ts';
+import { dependentKinds } from '../actions/objects/deletion.ts';
 import { listCallParts } from '../actions/registry.ts';
 import { findObject } from '../actions/safety/effect.ts';
 import {
@@ -97,7 +98,10 @@ export async function fetchStepState(
   const { plan } = proposal;
   const subjects = plan.steps.filter(targetsCluster).map((step) => ({
     target: step.ref,
-    reads: listSafetyKinds(step.type === 'kubernetes.evict' ? 'Pod' : step.ref.kind),
+    reads: [
+      ...listSafetyKinds(step.type === 'kubernetes.evict' ? 'Pod' : step.ref.kind),
+      ...('dependents' in step ? dependentKinds : []),
+    ],
     mayScale: 'changes' in step && mentionsReplicas(step.changes),
     isRevert: includesRevert(plan.action),
   }));

@@ -8,7 +8,14 @@ import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
 import type { ResourceType } from '../platform/ports/cluster.ts';
-import { findGrantRefusal, hasPodTemplate, parseGrantName, podDryRunRule, resolveKindGrant } from './kind-grants.ts';
+import {
+  findGrantRefusal,
+  hasPodTemplate,
+  listDependentRules,
+  parseGrantName,
+  podDryRunRule,
+  resolveKindGrant,
+} from './kind-grants.ts';
 
 const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rule) => ({ group, ...rule })));
 
@@ -66,7 +73,10 @@ const listWrites = (group: string) => listAllWrites().filter((rule) => rule.grou
 const isNamespaced = (group: string): boolean => listWrites(group).every(({ kind }) => kinds[kind].namespaced);
 
 function buildRules(group: string): RbacRule[] {
-  const rules = listWrites(group).flatMap(({ kind, verbs }) => verbs.map((verb) => toRule(kind, verb)));
+  const rules = listWrites(group).flatMap(({ kind, verbs }) => {
+    const own = verbs.map((verb) => toRule(kind, verb));
+    return own.some((rule) => rule.verbs.includes('delete')) ? [...own, ...listDependentRules(kind)] : own;
+  });
   const merged = new Map<string, RbacRule>();
   for (const rule of rules) {
     const key = `${rule.apiGroup}/${rule.resources}`;

@@ -268,6 +268,7 @@ const cases: Record<string, SetUp> = {
     await send('PATCH', node, { spec: { unschedulable: true } });
     return [await awaitState(node, { spec: { taints: [{}] } }), { nodes: [node.name] }];
   },
+  'object.delete': edit('ConfigMap', { data: { mode: 'a' } }, {}),
   'object.patch': edit('ConfigMap', { data: { mode: 'a' } }, { edits: [{ path: 'data[mode]', value: 'b' }] }),
   'change.revert of a first label': revert(
     'Service',
@@ -306,6 +307,7 @@ async function plan(id: string, setUp: SetUp) {
     now: at,
     attempt: 'first',
     output: {},
+    reportProgress: async () => undefined,
   } as unknown as ExecutionContext;
   return {
     steps,
@@ -358,7 +360,9 @@ for (const [name, setUp] of Object.entries(cases))
 
     for (const [index] of listRollbackOrder(user.steps).filter(([, step]) => hasRollback(step))) {
       const [step, ownStep] = [user.steps[index], own.steps[index]] as [KubernetesStep, KubernetesStep];
-      await getExecutor(ownStep).rollBack?.(ownStep, own.context);
+      await poll(async () => getExecutor(ownStep).rollBack?.(ownStep, own.context)).not.toMatchObject({
+        outcome: 'pending',
+      });
       expect(await paste(user.render(step, 'rollback'), 'bash', terminal)).toMatchObject({ code: 0, stderr: '' });
       expect(await observe(step, 'rollback')).toEqual({ is: 'applied' });
     }

@@ -187,6 +187,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
         now: now(),
         output: outputs[index] ?? {},
         attribution: { session: 'p1' },
+        reportProgress: async () => undefined,
       } as unknown as ExecutionContext);
       outputs[index] = { ...outputs[index], ...result?.output };
       return result?.outcome !== 'pending';

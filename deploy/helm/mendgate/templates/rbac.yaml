@@ -48,6 +48,7 @@ metadata:
     {{- end }}
     {{- $reader := include "mendgate.kindRule" (dict "name" $name "verbs" $kinds.read.verbs) | fromJson | list }}
     {{- $executor := include "mendgate.kindRule" (dict "name" $name "verbs" $kinds.write.verbs) | fromJson | list }}
+    {{- $executor = concat $executor (get $kinds.dependents $name | default list) }}
     {{- $dryRun := regexMatch $kinds.templatePattern $name | ternary (append $executor $kinds.podDryRun) $executor }}
     {{- $group = dict "namespaced" true "reader" $reader "dry-run" $dryRun "executor" $executor }}
   {{- end }}

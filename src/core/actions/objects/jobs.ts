@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { CronJob, Job } from '../../../contracts/kubernetes/workloads.ts';
 import { findCondition } from '../../evidence/cluster/pods/pod-state.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import type { Action } from '../action.ts';
 import {
   containsCredential,
@@ -149,6 +150,12 @@ function copyJob({ apiVersion, kind, metadata, spec }: z.infer<typeof JobWithTem
   };
 }
 
+/** Whether an object is a Job that has active pods, and whose CronJob would start the next run. */
+export const isActiveRun = ({ kind, metadata, status }: KubeObject): boolean =>
+  kind === 'Job' &&
+  Boolean(asRecord(status).active) &&
+  (metadata.ownerReferences ?? []).some((owner) => owner.kind === 'CronJob');
+
 const deleteJob: Action = {
   id: 'job.delete',
   title: 'Delete a hung run of a CronJob',
@@ -160,9 +167,9 @@ const deleteJob: Action = {
   build(_params, context) {
     const found = readEditableTarget(context, ['Job'], Job);
     if ('refused' in found) return found;
-    const { metadata, status } = found.object;
-    if (!status?.active || !metadata.ownerReferences?.some(({ kind }) => kind === 'CronJob'))
-      return { refused: `Job ${metadata.name} is not an active run of a CronJob` };
+    const { metadata } = found.object;
+    if (!isActiveRun(found.object))
+      return { refused: `Job ${metadata.name} is not an active run of a CronJob: use job.suspend or object.delete` };
     const summary = {
       title: `Delete Job ${metadata.name}`,
       solution: 'Its pods are stopped and their logs are lost. The CronJob then starts the next run.',

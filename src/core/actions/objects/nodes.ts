@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
-import { isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { describePendingDeletion, listFinalizers } from '../../../contracts/kubernetes/dependents.ts';
+import { findCondition, isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import {
   formatTaint,
   isConditionTaint,
@@ -8,7 +10,8 @@ import {
   isTerminationTaint,
 } from '../../evidence/cluster/scheduling/taints.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
-import type { Action, ActionContext, ActionRefusal, Write } from '../action.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { editObject, listKnown } from '../edit.ts';
 import { ObjectName, readEditableTarget, readObject, toDraft } from './define.ts';
 import { isNodeReady, listDrainablePods } from './disruption.ts';
@@ -137,9 +140,14 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
     reads: [],
     params: z.strictObject({ pods: Names }),
     build({ pods: names }, { cluster, target }) {
-      const pods = parsePods(listKnown(cluster, 'Pod', target.namespace)).valid.filter(
-        (pod) => names.includes(pod.metadata.name) && isActivePod(pod),
+      const named = parsePods(listKnown(cluster, 'Pod', target.namespace)).valid.filter(({ metadata }) =>
+        names.includes(metadata.name),
       );
+      const terminating = named.filter(({ metadata }) => metadata.deletionTimestamp);
+      if (verb === 'delete' && terminating.length === names.length) return draftForcedDeletion(cluster, terminating);
+      if (terminating[0] !== undefined)
+        return { refused: `pod ${terminating[0].metadata.name} ${describePendingDeletion(terminating[0])}` };
+      const pods = named.filter(isActivePod);
       if (pods.length !== names.length)
         return { refused: `not all of the pods ${names.join(', ')} still exist: diagnose again` };
       if (verb === 'delete' && pods.some(isReady))
@@ -154,6 +162,32 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
       );
     },
   };
+}
+
+/** The kubelet of an unreachable node never confirms that a pod has stopped, so the pod stays, and keeps its name. */
+function draftForcedDeletion(cluster: ClusterState, pods: readonly Pod[]): ActionDraft | ActionRefusal {
+  for (const pod of pods) {
+    const state = `pod ${pod.metadata.name} ${describePendingDeletion(pod)}`;
+    if (listFinalizers(pod).length > 0) return { refused: `${state}, and force does not remove a finalizer` };
+    const node = readObject(cluster, { kind: 'Node', name: pod.spec.nodeName ?? '' }, Node);
+    if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown')
+      return { refused: `${state}, and its node is not known to be unreachable, so its kubelet must stop it` };
+  }
+  const summary = {
+    title: `Delete pod ${pods.map(({ metadata }) => metadata.name).join(', ')} by force`,
+    solution: 'Its node is unreachable, so the pod stays until the node is removed or the pod is deleted by force.',
+  };
+  const byUser = { reason: 'only a user can make sure that the pod no longer runs on its unreachable node' };
+  return toDraft(
+    summary,
+    pods.map((object) => ({
+      verb: 'delete',
+      object,
+      title: `Delete pod ${object.metadata.name} by force`,
+      isForced: true,
+      byUser,
+    })),
+  );
 }
 
 /** The actions that change where pods run, or replace them. */

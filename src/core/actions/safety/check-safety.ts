@@ -8,6 +8,7 @@ import { access } from './rules/access.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { command } from './rules/commands.ts';
 import { dataRules } from './rules/data.ts';
+import { deletion } from './rules/deletion.ts';
 import { dependency } from './rules/dependencies.ts';
 import { direction, heap } from './rules/direction.ts';
 import { endpoints } from './rules/endpoints.ts';
@@ -57,6 +58,7 @@ export const safetyRules: readonly SafetyRule[] = [
   ...capacityRules,
   identity,
   recreation,
+  deletion,
   restriction,
   access,
   retention,

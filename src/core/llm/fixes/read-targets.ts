@@ -8,12 +8,15 @@ import { type EvidenceQuery, formatQuery, hasCluster } from '../../../contracts/
 import { isKnownKind, nameKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { ProposedFinding, ProposedStep } from '../../../contracts/llm/investigation.ts';
+import { ProgramCommand } from '../../../contracts/remediation/command.ts';
 import { isDescribable } from '../../diagnosis/aws/collect.ts';
 import { collectedKinds } from '../../diagnosis/collect/collect.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { createScopedReader, type ScopedReader, type ToolContext } from '../investigation/reads/reader.ts';
 import { isInReadScope } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
+import { findWrittenType } from './commands/kubectl.ts';
+import { isTypeOf } from './commands/kubectl-objects.ts';
 import { isReachedInAws, resolveObject, toAwsRef } from './targets.ts';
 
 type NamedObject = ProposedFinding['object'];
@@ -26,9 +29,13 @@ const maxNamespaces = 3;
 const maxAwsResources = 4;
 const concurrency = 8;
 
-/** Lists the objects that the steps of a plan name. */
+/** Lists the objects that the steps of a plan name. A command on an object that can be read must be a typed step. */
 export const listStepTargets = (plan: readonly ProposedStep[]): NamedObject[] =>
-  plan.flatMap(({ target }) => target ?? []);
+  plan.flatMap(({ target, params }) => {
+    const { program, args } = ProgramCommand.safeParse(params.command).data ?? {};
+    const kind = program === 'kubectl' && args && findWrittenType(args, target?.namespace ?? undefined);
+    return [...(target ? [target] : []), ...(kind ? [{ kind, namespace: target?.namespace ?? null, name: '' }] : [])];
+  });
 
 /** Lists the objects that a finding and its plans name. */
 export const listNamedObjects = (finding: ProposedFinding | null): NamedObject[] =>
@@ -107,7 +114,10 @@ async function findLists(
   if (isKnownKind(kind)) return [{ verb: 'list', kind, namespace: selectNamespace(kind, namespace) }];
   const types = await reader.listTypes().catch(() => []);
   return types
-    .filter((type) => [`${type.kind}.${type.group}`, nameKind(type), type.kind].includes(kind))
+    .filter(
+      (type) =>
+        [`${type.kind}.${type.group}`, nameKind(type), type.kind].includes(kind) || isTypeOf(kind, nameKind(type)),
+    )
     .map((type) => ({ verb: 'list', kind: nameKind(type), namespace: type.namespaced ? namespace : undefined }));
 }
 

@@ -142,6 +142,8 @@ export function checkTarget(target: Target, subject: InvestigationSubject): stri
 /** Lists the workloads that an object is, owns, serves or configures. */
 function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
   const object = findObject(cluster, target);
+  const routed = target.kind === 'EndpointSlice' && object?.metadata.labels?.['kubernetes.io/service-name'];
+  if (routed) return listUsers(cluster, { ...target, kind: 'Service', name: routed });
   const [service] = parseServices(target.kind === 'Service' && object ? [object] : []).valid;
   const selected = service ? listSelectedWorkloads(cluster, service) : [];
   const users = listWorkloadSummaries(cluster, target.namespace).filter(({ object, template }) =>

@@ -27,7 +27,7 @@ const kubernetesNotes = `object.patch edits any field of a workload, ConfigMap, 
 Make the smallest edit that removes the fault. Reverting a whole release for one wrong line or field is worse than correcting that one.
 You can write numbers, words, arguments, lines of a file and fields of a custom resource, which the approver confirms. An address must be a Service with a selector, in the target's namespace or one that it already calls. Any other host or image must be in the target's own configuration or history.
 You cannot write a new image, identity, Secret reference or security setting. Put back its earlier value or line, remove its line or argument, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`. You can change RBAC and admission. Keep placeholders out of \`replace\` and \`value\`.
-change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods.`;
+change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods. pod.delete also has a user force out a pod that is stuck terminating on an unreachable node. object.delete deletes its target, of any other kind.`;
 
 const settable = awsResourceTypes.flatMap(({ kind }) => {
   const paths = listSettablePaths(kind);

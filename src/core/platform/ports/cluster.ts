@@ -153,7 +153,7 @@ export interface Cluster {
     options: WriteOptions,
   ): Promise<{ object: KubeObject; warnings: string[] }>;
   create(object: KubeObject, options: WriteOptions): Promise<{ object: KubeObject; warnings: string[] }>;
-  /** Starts deleting an object and its dependents. Returns `absent` if no object has this name and uid. */
+  /** Starts deleting an object, and keeps its dependents, as `evict` does. Returns `absent` if no object has this name and uid. */
   delete(ref: ObjectRef, uid: string, options: WriteOptions): Promise<'deleted' | 'absent'>;
   /** Evicts a pod if it still exists. `blocked` is the reason to try again later, such as a PodDisruptionBudget. */
   evict(pod: { namespace: string; name: string; uid: string }, options: WriteOptions): Promise<{ blocked?: string }>;

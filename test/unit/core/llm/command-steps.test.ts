@@ -118,7 +118,8 @@ describe('a remedy', () => {
     'kubectl delete pvc data-orders-db-2',
     `kubectl patch certificates.cert-manager.io web --type merge -p '{"spec":{"duration":"2160h"}}'`,
     `kubectl patch service orders --type json -p '[{"op":"remove","path":"/metadata/finalizers/0"}]'`,
-    'kubectl label service orders app.kubernetes.io/part-of=shop',
+    'kubectl delete deployment orders --cascade=orphan',
+    'kubectl delete secret orders-tls',
     'kubectl create job catch-up --from=cronjob/report',
     'kubectl create role reader --verb=get,list --resource=pods',
     'helm rollback orders 3 --wait',
@@ -161,7 +162,10 @@ describe('a remedy', () => {
   });
 
   test('is verified on the failing workload if it deletes its own target', () => {
-    const step = commandStep('NetworkPolicy/billing', { program: 'kubectl', args: ['delete', 'netpol/billing'] });
+    const step = commandStep('NetworkPolicy/billing', {
+      program: 'kubectl',
+      args: ['delete', 'netpol/billing', '--cascade=orphan'],
+    });
     expect(plan([step])).toMatchObject({ target: { name: 'orders' }, steps: [{ ref: { name: 'billing' } }] });
   });
 
@@ -397,6 +401,8 @@ describe('the arguments', () => {
     ['kubectl rollout undo deployments.apps orders', 'workload.roll-back'],
     [`kubectl patch cm orders -p '{"data":{"a":"b"}}'`, 'object.patch'],
     ['kubectl set env deploy/orders A=b', 'object.patch'],
+    ['kubectl label service orders app.kubernetes.io/part-of=shop', 'object.patch'],
+    ['kubectl delete cm/orders --force', 'object.delete'],
     ['aws ecs update-service --service api --cluster shop --desired-count 3', 'ecs.scale'],
   ])('must be a typed step if there is one: %s', (text, action) => {
     expect(getRefusal(text)).toContain(`use ${action}`);

@@ -1,7 +1,8 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
+
 import { commandActionId } from '../../../../contracts/remediation/command.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import { listCalls } from '../../../../contracts/remediation/sequence.ts';
+import { deleteActionId, listCalls } from '../../../../contracts/remediation/sequence.ts';
 import { createsObject, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import { isRestored } from '../../../../contracts/remediation/value-source.ts';
 import type { Effect } from './effects.ts';
@@ -66,7 +67,8 @@ export function listEquivalentActions({ type, step, resource: { kind }, field, s
   if (step.type === 'docker.change') return [`container.${step.change.action}`];
   if (type === 'restart') return ['workload.restart'];
   if (type === 'evict') return step.ref.kind === 'Node' ? ['pod.evict', 'node.drain'] : ['pod.evict'];
-  if (field === undefined) return [actionsByOperation[`${type} ${kind}`] ?? []].flat();
+  if (field === undefined)
+    return [actionsByOperation[`${type} ${kind}`] ?? [], 'dependents' in step ? deleteActionId : []].flat();
   const isOn = field.after === 'true';
   if (field.schema === 'spec.suspend') return [isOn ? 'job.suspend' : 'cron.resume'];
   if (field.schema === 'spec.unschedulable') return [isOn ? 'node.cordon' : 'node.uncordon'];

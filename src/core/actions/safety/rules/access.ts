@@ -231,7 +231,9 @@ function objectTo({ clause, isCertain }: Widening, isUnwanted: boolean): Objecti
 }
 
 /** Even an earlier state of a role or a webhook can grant access that somebody has revoked for a reason. */
-function listAccessControl({ resource }: Effect): Widening[] {
+function listAccessControl({ resource, step }: Effect): Widening[] {
+  // The rule `deletion` says what a deletion does.
+  if ('dependents' in step) return [];
   const harm = findAccessProtection(resource)?.harm;
   return harm === undefined ? [] : certainly(`a change of ${formatResource(resource)} ${harm}`);
 }

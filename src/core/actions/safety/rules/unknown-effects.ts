@@ -117,7 +117,10 @@ function checkOperation({ plan }: PlanEffect, { type, resource, step, source }: 
         : confirm(`this creates ${name}, which may have been removed or left out on purpose`);
     }
     case 'delete':
-      return resource.kind === 'Pod' ? [] : report(`this deletes ${name}, with its logs and any unfinished work`);
+      // The rule `deletion` checks a step that lists what goes with its object.
+      return resource.kind === 'Pod' || 'dependents' in step
+        ? []
+        : report(`this deletes ${name}, with its logs and any unfinished work`);
     case 'run':
       return report(
         `"${step.title}" cannot be stopped or undone, and repeats any side effect of the work that it starts`,

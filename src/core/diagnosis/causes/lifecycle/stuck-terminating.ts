@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { listFinalizers } from '../../../../contracts/kubernetes/dependents.ts';
 import { describeTermination, isStuckTerminating } from '../../../evidence/cluster/pods/terminating.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
@@ -32,7 +33,7 @@ export const stuckTerminating = defineCause({
     );
     const [first] = stuck;
     if (first === undefined) return { is: 'healthy' };
-    const finalizers = listFinalizers(first);
+    const finalizers = listFinalizers(first).sort();
     const node = first.spec.nodeName;
     const events = getObjectEvents(cluster, first);
     const failureEvent =
@@ -86,9 +87,4 @@ function belongsTo(pod: Pod, candidate: KubeObject): boolean {
   if (candidate.kind !== 'Deployment') return false;
   const parsed = normalizeWorkload(candidate);
   return 'value' in parsed && workloadSelectsPod(parsed.value, pod);
-}
-
-function listFinalizers({ metadata }: Pod): string[] {
-  const { finalizers } = metadata as { finalizers?: unknown };
-  return Array.isArray(finalizers) ? finalizers.filter((finalizer) => typeof finalizer === 'string').sort() : [];
 }

@@ -1,13 +1,24 @@
 import { proposalAnnotation } from '../../../../contracts/changes/change.ts';
+import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import {
+  describePendingDeletion,
+  listFinalizers,
+  listGeneratedKinds,
+} from '../../../../contracts/kubernetes/dependents.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
+import { findDeletionObstacle } from '../../../actions/objects/deletion.ts';
 import { templateKinds } from '../../../actions/workloads/workload.ts';
+import { getManifest } from '../../../evidence/changes/desired-state.ts';
 import { dryRunPod } from '../../../planning/dry-run.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
-import type { DryRunContext, ExecutionContext, Executor, StepResult } from '../executor.ts';
+import type { DryRunContext, ExecutionContext, Executor, StepDryRun } from '../executor.ts';
+import type { ClusterWriter } from './client.ts';
 import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution, readObject } from './client.ts';
+import { listGenerated, removeObject, toInstance } from './removal.ts';
 
 /** Creates an object, and deletes it on rollback unless it has been edited. */
 export const createExecutor: Executor<CreateStep> = {
@@ -64,64 +75,109 @@ export const createExecutor: Executor<CreateStep> = {
   async rollBack({ ref }, context) {
     const { cluster } = await openForExecution(context);
     const object = await cluster.get(ref);
-    if (object === undefined || !isCreatedByPlan(object, context)) return toGoneResult(ref, context);
-    return deleteObject({ ref, uid: object.metadata.uid ?? '', contentHash: context.output.contentHash }, context);
+    // Once the object is gone, its dependents may still be left.
+    const uid = (object && isCreatedByPlan(object, context) && object.metadata.uid) || '';
+    const expected = { ref, contentHash: context.output.contentHash };
+    return removeObject({ ref, uid }, context, (current) => describeEdit(expected, current));
   },
 };
 
-/** Deletes one instance of an object. An object that has replaced it is left alone. */
+/** Deletes one instance of an object, and creates it again on rollback. An object that has replaced it is left alone. */
 export const deleteExecutor: Executor<DeleteStep> = {
-  async dryRun({ ref, uid, contentHash }, context) {
-    const { cluster, options } = await openForDryRun(context);
-    const edit = contentHash === undefined ? undefined : describeEdit(ref, await cluster.get(ref), contentHash);
-    if (edit !== undefined) return { forward: { ok: false, message: edit } };
-    const isFound = (await cluster.delete(ref, uid, options)) === 'deleted';
+  async dryRun(step, context) {
+    const { ref, uid } = step;
+    const writer = await openForDryRun(context);
+    const { cluster, options } = writer;
     const name = formatName(ref);
-    return {
-      forward: {
-        ok: isFound,
-        message: isFound ? `dry run succeeded for deleting ${name}` : `${name} no longer exists`,
-      },
-    };
+    const object = await cluster.get(ref);
+    const objection = object && findObjection(step, object);
+    if (objection !== undefined) return { forward: { ok: false, message: objection } };
+    if (object === undefined || (await cluster.delete(ref, uid, options)) === 'absent')
+      return { forward: { ok: false, message: `${name} no longer exists` } };
+    await dryRunDependents(writer, object);
+    const forward = { ok: true, message: `dry run succeeded for deleting ${name}` };
+    return step.manifest ? { forward, ...(await dryRunRestore(writer, step, context)) } : { forward };
   },
-  async observe({ ref, uid, contentHash }, context) {
-    const object = await readObject(context, ref);
-    if (object?.metadata.uid !== uid || object.metadata.deletionTimestamp) return { is: 'applied' };
-    const edit = describeEdit(ref, object, contentHash);
+
+  async observe(step, context) {
+    const object = await readObject(context, step.ref);
+    const isSame = object?.metadata.uid === step.uid;
+    if (context.direction === 'rollback') return { is: object === undefined || isSame ? 'waiting' : 'applied' };
+    // Verification reports an object that stays. A pod that is deleted by force was terminating before.
+    if (!isSame || (object.metadata.deletionTimestamp && !step.isForced)) return { is: 'applied' };
+    const edit = describeEdit(step, object);
     return edit === undefined ? { is: 'waiting' } : { is: 'stale', message: edit };
   },
 
-  execute: deleteObject,
+  execute: (step, context) => removeObject(step, context, (object) => findObjection(step, object)),
+
+  async rollBack(step, context) {
+    const { cluster, options } = await openForExecution(context);
+    const name = formatName(step.ref);
+    const existing = await cluster.get(step.ref);
+    if (existing === undefined) {
+      await cluster.create(buildObject(step, context), options);
+      return { outcome: 'done', message: `created ${name} again` };
+    }
+    if (existing.metadata.deletionTimestamp) {
+      const outcome = listFinalizers(existing).length > 0 ? 'refused' : 'pending';
+      return { outcome, message: `${name} ${describePendingDeletion(existing)}, so it cannot be created again yet` };
+    }
+    const isBack = existing.metadata.uid === step.uid || isCreatedByPlan(existing, context);
+    return isBack || describeEdit(step, existing) === undefined
+      ? { outcome: 'already_done', message: `${name} exists` }
+      : { outcome: 'refused', message: `another client has created a different ${name}, which was kept` };
+  },
 };
 
-async function deleteObject(
-  { ref, uid, contentHash }: Pick<DeleteStep, 'ref' | 'uid'> & { contentHash?: Json | undefined },
-  context: ExecutionContext,
-): Promise<StepResult> {
-  const { cluster, options } = await openForExecution(context);
-  const before = await cluster.get(ref);
-  if (before?.metadata.uid !== uid) return toGoneResult(ref, context);
-  const edit = describeEdit(ref, before, contentHash);
-  if (edit !== undefined) return { outcome: 'refused', message: edit };
-  if (!before.metadata.deletionTimestamp) await cluster.delete(ref, uid, options);
-  const after = await cluster.get(ref);
-  if (after?.metadata.uid !== uid) return { outcome: 'done', message: `deleted ${formatName(ref)}` };
-  const { finalizers } = after.metadata;
-  const detail = Array.isArray(finalizers) ? ` (finalizers: ${finalizers.join(', ')})` : '';
-  return { outcome: 'pending', message: `${formatName(ref)} is terminating${detail}` };
+/** Finds a missing permission before the owner is gone. One object of each kind is enough for that. */
+async function dryRunDependents(writer: ClusterWriter, owner: KubeObject): Promise<void> {
+  const generated = await listGenerated(writer.cluster, owner);
+  for (const object of generated)
+    if (listGeneratedKinds(object.kind).length > 0) await dryRunDependents(writer, object);
+  for (const object of new Map(generated.map((item) => [item.kind, item])).values()) {
+    const { ref, uid } = toInstance(object);
+    await writer.cluster.delete(ref, uid, writer.options);
+  }
 }
 
-const describeEdit = (ref: DeleteStep['ref'], object: KubeObject | undefined, contentHash: Json | undefined) =>
-  object && contentHash !== undefined && contentHash !== hashContent(object)
-    ? `another client modified ${formatName(ref)}, so it was kept`
-    : undefined;
+/** The API server notices that the name is taken only after it has authorized, validated and admitted the creation. */
+async function dryRunRestore(
+  { cluster, options }: ClusterWriter,
+  step: DeleteStep,
+  context: DryRunContext,
+): Promise<Pick<StepDryRun, 'rollback' | 'limitations'>> {
+  const name = formatName(step.ref);
+  const rollback = { ok: true, message: `The rollback creates ${name} again.` };
+  try {
+    await cluster.create(buildObject(step, context), options);
+  } catch (thrown) {
+    const { code, message, extra } = toMendgateError(thrown);
+    if (code !== 'Unprocessable') throw thrown;
+    // The object itself still has its ports, and its share of a quota.
+    if (/already allocated|exceeded quota/.test(message))
+      return { rollback, limitations: [`whether ${name} can be created again: it still holds what that needs`] };
+    if (extra.status !== 409) return { rollback: { ok: false, message: `The rollback would fail: ${message}` } };
+  }
+  return { rollback };
+}
 
-const toGoneResult = (ref: DeleteStep['ref'], { attempt }: ExecutionContext): StepResult =>
-  attempt === 'poll'
-    ? { outcome: 'done', message: `deleted ${formatName(ref)}` }
-    : { outcome: 'already_done', message: `${formatName(ref)} is already gone` };
+type Expected = Pick<DeleteStep, 'ref' | 'manifest'> & { contentHash?: Json | undefined };
 
-function buildObject({ manifest }: CreateStep, { proposal }: DryRunContext): KubeObject {
+/** Says why an object must be kept. A finalizer may have been added since the plan was made. */
+function findObjection(step: Expected, object: KubeObject): string | undefined {
+  const obstacle = step.manifest && findDeletionObstacle(object, [])?.reason;
+  return describeEdit(step, object) ?? (obstacle && `${formatName(step.ref)} was kept, because ${obstacle}`);
+}
+
+function describeEdit({ ref, manifest, contentHash }: Expected, object: KubeObject): string | undefined {
+  const isEdited = manifest
+    ? !isJsonEqual(manifest, getManifest(object))
+    : contentHash !== undefined && contentHash !== hashContent(object);
+  return isEdited ? `another client modified ${formatName(ref)}, so it was kept` : undefined;
+}
+
+function buildObject({ manifest }: CreateStep | DeleteStep, { proposal }: DryRunContext): KubeObject {
   const object = KubeObject.parse(manifest);
   object.metadata.annotations = { ...object.metadata.annotations, [proposalAnnotation]: proposal.id };
   return object;

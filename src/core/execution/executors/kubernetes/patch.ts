@@ -3,6 +3,7 @@ import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { ownsClaims } from '../../../../contracts/kubernetes/dependents.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
@@ -197,11 +198,21 @@ async function deleteStuckPods({ ref }: PatchStep, context: ExecutionContext): P
     return { outcome: 'pending', message: `patched ${name}, but its controller has not observed that yet` };
 
   const pods = parsePods(await cluster.list('Pod', ref.namespace)).valid;
-  const stuck = pods.filter((pod) => isStuck(pod, workload) && isNewerThanPlan(pod, context));
+  const { stuck = [], kept = [] } = Object.groupBy(
+    pods.filter((pod) => isStuck(pod, workload) && isNewerThanPlan(pod, context)),
+    (pod) => (ownsClaims(pod) ? 'kept' : 'stuck'),
+  );
   for (const { metadata } of stuck)
     await cluster.delete({ ...ref, kind: 'Pod', name: metadata.name }, metadata.uid ?? '', options);
   const deletions = stuck.map(({ metadata }) => `deleted unready pod ${metadata.name}`);
-  return { outcome: 'done', message: [`patched ${name}`, ...deletions].join(', ') };
+  const message = [`patched ${name}`, ...deletions].join(', ');
+  if (kept.length === 0) return { outcome: 'done', message };
+  const names = kept.map(({ metadata }) => metadata.name).join(', ');
+  return {
+    outcome: 'done',
+    message: `${message}; a user must delete unready pod ${names}, which owns a claim`,
+    notice: 'pods',
+  };
 }
 
 /** Whether a StatefulSet or DaemonSet would keep an unready pod on a revision that it no longer wants. */

@@ -13,9 +13,8 @@ import type { Cluster } from '../../../platform/ports/cluster.ts';
  * A refused write throws `Forbidden`, and nothing is sent.
  */
 export function refuseProtectedWrites(cluster: Cluster): Cluster {
-  async function check(ref: ObjectRef, changesOwnership = false): Promise<void> {
-    const protection = findProtection(ref, await cluster.getOwnNamespace?.())?.name;
-    const name = protection ?? (changesOwnership ? 'owner references or finalizers' : undefined);
+  async function check(ref: ObjectRef, indirectly?: string): Promise<void> {
+    const name = findProtection(ref, await cluster.getOwnNamespace?.())?.name ?? indirectly;
     if (name === undefined) return;
     const message = `Mendgate never changes ${name}, so it did not write ${formatResource(ref)}`;
     throw new MendgateError('Forbidden', message, 'A user must make this change.');
@@ -23,16 +22,17 @@ export function refuseProtectedWrites(cluster: Cluster): Cluster {
   return {
     ...cluster,
     async patch(ref, ops, options) {
-      await check(ref, ops.some(writesOwnership));
+      await check(ref, ops.some(writesOwnership) ? 'owner references or finalizers' : undefined);
       return cluster.patch(ref, ops, options);
     },
     async create(object, options) {
       const { namespace, name } = object.metadata;
-      await check({ kind: nameKindOf(object), namespace, name }, hasOwner(object));
+      await check({ kind: nameKindOf(object), namespace, name }, hasOwner(object) ? 'owner references' : undefined);
       return cluster.create(object, options);
     },
     async delete(ref, uid, options) {
-      await check(ref);
+      // A controller deletes the token Secrets of an account, although they have no owner reference.
+      await check(ref, ref.kind === 'ServiceAccount' ? 'Secrets, even by deleting their account' : undefined);
       return cluster.delete(ref, uid, options);
     },
     async evict(pod, options) {

@@ -6,16 +6,17 @@ import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
-import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
-import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
+import type { DeleteStep, FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/diff.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { editObject, findTarget } from '../../../actions/edit.ts';
 import { applyChanges, canRollBack, followReplacement, isPatchApplied } from '../../../actions/patch.ts';
+import { getManifest } from '../../../evidence/changes/desired-state.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
@@ -129,6 +130,11 @@ function buildUndoWrites(
   const patched = new Map<string, KubeObject>();
   for (const { step: planned, record } of applied) {
     const step = unwrapGitStep(planned);
+    if (step.type === 'kubernetes.delete') {
+      const restored = buildRecreation(step, cluster);
+      if ('refused' in restored) return restored;
+      writes.push(...restored);
+    }
     if (step.type !== 'kubernetes.patch' && step.type !== 'kubernetes.create') continue;
     if (step.type === 'kubernetes.create' && cluster.get(step.ref).is === 'absent') continue;
     const found = findTarget({ cluster, target: step.ref });
@@ -158,6 +164,17 @@ function buildUndoWrites(
 const refuseEdited = (name: string): ActionRefusal => ({
   refused: `${name} was edited after the fix, and that edit would be lost`,
 });
+
+/** Creates an object that the fix deleted, unless it is back already. */
+function buildRecreation({ ref, manifest }: DeleteStep, cluster: ClusterState): Write[] | ActionRefusal {
+  if (cluster.get(ref).is === 'absent')
+    return [{ verb: 'create', object: KubeObject.parse(manifest), isRecreation: true }];
+  const found = findTarget({ cluster, target: ref });
+  if ('refused' in found) return found;
+  return isJsonEqual(getManifest(found.object), manifest)
+    ? []
+    : { refused: `a different ${formatResource(ref)} was created after the fix, and would be lost` };
+}
 
 /** Deletes an object that the fix created. The executor compares its content with `contentHash`. */
 function buildDeletion(object: KubeObject, name: string, contentHash: unknown): InverseWrite | ActionRefusal {

@@ -1,9 +1,10 @@
 // Finds the objects that a kubectl command names. Its namespace does not limit a command on a cluster-scoped kind.
 
-import { Kind, kinds } from '../../../../contracts/kubernetes/core.ts';
+import { getKindGroup, getShortKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import type { AnyKind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { kinds } from '../../../../contracts/kubernetes/core.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { ownsCluster } from '../../investigation/reads/scope.ts';
-import { findObject, getSurroundings } from '../targets.ts';
 import type { ParsedArguments } from './grammar.ts';
 import type { CommandContext } from './judgment.ts';
 
@@ -14,7 +15,8 @@ export interface NamedObject {
   name: string | undefined;
   /** Undefined if the scope of the kind is not known. */
   isNamespaced: boolean | undefined;
-  isInEvidence: boolean;
+  /** The object, if Mendgate has read it. A typed step can then change it. */
+  found: KubeObject | undefined;
 }
 
 /** The built-in kinds that are not collected as evidence. */
@@ -83,20 +85,35 @@ export function readObjects(
   return (names.length > 0 ? names : [undefined]).map((name) => toObject(type, name, context));
 }
 
-function toObject(type: string, name: string | undefined, { subject, ref }: CommandContext): NamedObject {
+/** Splits a type as kubectl writes it, and finds its kind if that is built in. */
+export function parseType(type: string) {
   const [resource = '', ...qualifiers] = type.toLowerCase().split('.');
   const singular = shortNames.get(resource) ?? resource;
-  const wanted = qualifiers.filter((part, index) => index > 0 || !/^v\d/.test(part)).join('.');
+  const group = qualifiers.filter((part, index) => index > 0 || !/^v\d/.test(part)).join('.');
   // kubectl also accepts the beginning of a group's name.
-  const [kind = resource, { namespaced } = { namespaced: undefined }] =
+  const [kind, { namespaced } = { namespaced: undefined }] =
     Object.entries({ ...kinds, ...otherKinds }).find(
-      ([kind, { group, plural }]) => [kind.toLowerCase(), plural].includes(singular) && group.startsWith(wanted),
+      ([kind, known]) => [kind.toLowerCase(), known.plural].includes(singular) && known.group.startsWith(group),
     ) ?? [];
-  const namespace = namespaced ? ref.namespace : undefined;
-  const isInEvidence =
-    name !== undefined &&
-    Kind.safeParse(kind).success &&
-    findObject(getSurroundings(subject).cluster, { kind, namespace, name }) !== undefined;
+  return { resource: singular, group, kind, namespaced };
+}
+
+/** Whether a type as kubectl writes it can stand for a kind. Only the cluster knows the plural of a custom kind. */
+export function isTypeOf(type: string, kind: AnyKind): boolean {
+  const { resource, group, kind: builtIn } = parseType(type);
+  const singular = getShortKind(kind).toLowerCase();
+  const names = [singular, `${singular}s`, `${singular}es`, singular.replace(/y$/, 'ies')];
+  if (builtIn !== undefined && isKnownKind(builtIn)) return builtIn === kind;
+  return names.includes(resource) && getKindGroup(kind).startsWith(group);
+}
+
+function toObject(type: string, name: string | undefined, { subject, ref }: CommandContext): NamedObject {
+  const { resource, group: wanted, kind = resource, namespaced } = parseType(type);
+  const found = [...subject.clusterState.reads, ...(subject.targetReads ?? [])]
+    .flatMap(({ query, result }) =>
+      query.verb === 'list' && result.is === 'objects' && isTypeOf(type, query.kind) ? result.objects : [],
+    )
+    .find(({ metadata }) => metadata.name === name && (metadata.namespace ?? ref.namespace) === ref.namespace);
   const isSeenInNamespace = () =>
     subject.clusterState.reads
       .flatMap(({ result }) => (result.is === 'objects' ? result.objects : []))
@@ -107,7 +124,7 @@ function toObject(type: string, name: string | undefined, { subject, ref }: Comm
           apiVersion.startsWith(`${wanted}/`) &&
           [kind.toLowerCase(), `${kind.toLowerCase()}s`].includes(resource),
       );
-  return { kind, name, isNamespaced: namespaced ?? (isSeenInNamespace() || undefined), isInEvidence };
+  return { kind, name, isNamespaced: namespaced ?? (isSeenInNamespace() || undefined), found };
 }
 
 /** Refuses a command that could reach beyond the incident's project, or into the user's default namespace. */

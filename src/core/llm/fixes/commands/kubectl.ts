@@ -1,12 +1,13 @@
 import { isRecord, type Json, parseJson } from '../../../../contracts/common/json.ts';
-import { patchActionId } from '../../../../contracts/remediation/sequence.ts';
+import { deleteActionId, patchActionId } from '../../../../contracts/remediation/sequence.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
+import { isActiveRun } from '../../../actions/objects/jobs.ts';
 import { listNames } from '../../../actions/safety/effects/names.ts';
 import { isBinding, type KnownNames, readKnownNames } from '../known-names.ts';
 import { getSurroundings } from '../targets.ts';
 import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
 import { accessCaution, type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
-import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts';
+import { checkWalls, type NamedObject, parseType, readObjects } from './kubectl-objects.ts';
 import { checkNames, groupField, readAlertingNames, toNames, withholdName } from './names.ts';
 import { judgePodCommand } from './pod.ts';
 
@@ -83,6 +84,14 @@ export function judgeKubectl(args: readonly string[], context: CommandContext): 
   return { command: { program: 'kubectl', args: formatArguments(parsed) }, userReason, ...judged };
 }
 
+/** Returns the type of the object that a command patches or deletes. A custom one is returned as it was written. */
+export function findWrittenType(args: readonly string[], namespace: string | undefined): string | undefined {
+  const parsed = parseArguments('kubectl', args, grammar, namespace);
+  const isWrite = !('refused' in parsed) && ['patch', 'label', 'annotate', 'delete'].includes(parsed.subcommand);
+  const [type] = (isWrite && parsed.operands[0]?.split('/')) || [];
+  return type && (parseType(type).kind ?? type);
+}
+
 type Effect = Omit<Judgment, 'command' | 'userReason'>;
 
 /** Returns the names of the object that a command acts on, whichever target the model has given to its step. */
@@ -97,7 +106,7 @@ function readNames(
   const target = { kind: object?.kind ?? '', name, ...(object?.isNamespaced !== false && { namespace }) };
   if (isBinding(target.kind)) return readAlertingNames(subject, [target]);
   const { alerting } = getSurroundings(subject);
-  const standIns = exists && object.isInEvidence ? [] : alerting.filter((item) => item.namespace === namespace);
+  const standIns = exists && object.found ? [] : alerting.filter((item) => item.namespace === namespace);
   return readKnownNames(subject, [target, ...standIns]);
 }
 
@@ -142,12 +151,12 @@ function judgeRequest(
 }
 
 /** A typed patch cannot change these. */
-const controllerField = /^metadata\.(?:finalizers|ownerReferences|labels)\b/;
+const controllerField = /^metadata\.(?:finalizers|ownerReferences)\b/;
 
-/** Returns the typed action that makes the same change. Each needs its object to be in the evidence. */
-function findEquivalent(parsed: ParsedArguments, { kind, isInEvidence }: NamedObject): string | undefined {
+/** Returns the typed action that makes the same change. Each needs Mendgate to be able to read its object. */
+function findEquivalent(parsed: ParsedArguments, { kind, found }: NamedObject): string | undefined {
   if (parsed.subcommand === 'create configmap') return patchActionId;
-  if (!isInEvidence) return undefined;
+  if (found === undefined || (found.metadata.deletionTimestamp && parsed.subcommand !== 'delete')) return undefined;
   const isWorkload = ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind);
   switch (parsed.subcommand) {
     case 'patch': {
@@ -156,13 +165,15 @@ function findEquivalent(parsed: ParsedArguments, { kind, isInEvidence }: NamedOb
         listPatchedFields(parsed)?.every(({ path }) => controllerField.test(path));
       return isOutOfReach || kind === 'Pod' ? undefined : patchActionId;
     }
+    case 'label':
     case 'annotate':
     case 'rollout pause':
       return kind === 'Pod' ? undefined : patchActionId;
     case 'delete':
-      return parsed.options.some(({ name }) => name === 'force' || name === 'cascade')
-        ? undefined
-        : { Pod: 'pod.delete', Job: 'job.delete' }[kind];
+      if (kind === 'Pod') return 'pod.delete';
+      // No typed step keeps the pods of a deleted workload running.
+      if (listValues(parsed, 'cascade').some((value) => /^(?:orphan|false)$/.test(value))) return undefined;
+      return isActiveRun(found) ? 'job.delete' : deleteActionId;
     case 'scale':
       return isWorkload ? 'workload.scale' : undefined;
     case 'rollout restart':

@@ -1,4 +1,5 @@
 import type { Plan, Target } from '../../../../../contracts/remediation/plan.ts';
+import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
 import { listPatches, type PatchStep, targetsCluster } from '../../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../../actions/patch.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
@@ -43,9 +44,15 @@ function isRetired(plan: Plan, object: Target): boolean {
     isStopped(plan, object) ||
     (object.kind === 'Job' && created.some(({ kind }) => kind === 'Job')) ||
     listRemovedPods(plan).some((pod) => isSameObject(pod, object)) ||
-    plan.steps.some(({ type, ref }) => type === 'kubernetes.delete' && isSameObject(ref, object))
+    plan.steps.some((step) => step.type === 'kubernetes.delete' && !step.dependents && isSameObject(step.ref, object))
   );
 }
+
+/** Finds the step that deletes an object which should not exist. That object must then stay away. */
+export const findDeletion = ({ steps }: Plan, object: Target): DeleteStep | undefined =>
+  steps
+    .filter((step) => step.type === 'kubernetes.delete')
+    .find((step) => step.dependents && isSameObject(step.ref, object));
 
 /** Whether the plan gives a workload a new revision. Other executors are assumed to do so for the target. */
 export const createsRevision = (plan: Plan, object: Target): boolean =>

@@ -6,8 +6,10 @@ import type { Json } from '../../../../../contracts/common/json.ts';
 import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
 import { formatCount } from '../../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
+import { describePendingDeletion } from '../../../../../contracts/kubernetes/dependents.ts';
 import { Usage } from '../../../../../contracts/learning/episode.ts';
 import { type Plan, Target } from '../../../../../contracts/remediation/plan.ts';
+import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
 import { createsObject } from '../../../../../contracts/remediation/step.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
@@ -37,6 +39,7 @@ import { getPlanScope } from './plan-scope.ts';
 import {
   changesSelector,
   createsRevision,
+  findDeletion,
   findPlannedValue,
   getPlanNamespace,
   isStopped,
@@ -45,7 +48,12 @@ import {
 } from './subjects.ts';
 import { checkWorkload } from './workload.ts';
 
-const Subject = z.strictObject({ object: Target, baseline: Baseline.optional() });
+const Subject = z.strictObject({
+  object: Target,
+  baseline: Baseline.optional(),
+  /** Set if the plan deletes all that an alert is about. The alert then resolves, whether or not the fault has ended. */
+  silencesAlert: z.literal(true).optional(),
+});
 type Subject = z.infer<typeof Subject>;
 
 const PlanBaseline = z.strictObject({
@@ -106,7 +114,11 @@ export async function capturePlanBaseline(round: Round): Promise<Json> {
 
 /** Lists what is down behind a resource. Stopping the workload of an alert resolves the alert, but is no recovery. */
 function listUnhealthy(plan: Plan, cluster: ClusterState, resource: Resource): Subject[] {
-  const workloads = listInvolved(cluster, resource).filter((view) => !hasReadyPods(view) || isStopped(plan, view));
+  const involved = listInvolved(cluster, resource);
+  const alerting = resource.kind === 'Service' && findDeletion(plan, resource) ? [resource] : involved.map(toTarget);
+  if (alerting.length > 0 && alerting.every((object) => findDeletion(plan, object)))
+    return alerting.map((object) => ({ object, silencesAlert: true }));
+  const workloads = involved.filter((view) => !hasReadyPods(view) || isStopped(plan, view));
   const services = resolveServices(cluster, resource).filter(({ metadata }) => {
     const slices = cluster.list('EndpointSlice', resource.namespace);
     return slices.is === 'found' && countReadyEndpoints(metadata.name, slices.objects) === 0;
@@ -120,7 +132,7 @@ const isCreated = (plan: Plan, object: Target): boolean =>
   plan.steps.some((step) => createsObject(step) && isSameObject(step.ref, object));
 
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
-  if (!isLongRunning(object) || isCreated(plan, object)) return { object };
+  if (!isLongRunning(object) || isCreated(plan, object) || findDeletion(plan, object)) return { object };
   const baseline = captureBaseline(clusterState, object, (service) => changesSelector(plan, service));
   const replicas = findPlannedValue(plan, object, '/spec/replicas');
   return { object, baseline: typeof replicas === 'number' ? scaleBaseline(baseline, replicas) : baseline };
@@ -172,6 +184,7 @@ function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indi
       ...((object.kind === 'Service' || object.kind === 'Ingress') && { lagSeconds: endpointLagSeconds }),
       // That an object exists once the plan has created it does not show that the plan has helped.
       ...(isCreated(plan, object) && !isWorkloadKind(object.kind) && { evidence: 'weak' }),
+      ...(findDeletion(plan, object) && { name: `the deletion of ${formatResource(object)}`, evidence: 'weak' }),
     };
     return recordState(round, definition, state);
   });
@@ -181,8 +194,11 @@ function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indi
   return [...listed, recordState(round, { ...common, id: 'health of the rest', name }, combineStates(rest))];
 }
 
-function readSubject(round: Round, clusterState: ClusterState, { object, baseline }: Subject): SubjectReading {
+function readSubject(round: Round, clusterState: ClusterState, subject: Subject): SubjectReading {
+  const { object, baseline } = subject;
   const { startedAt, proposal, isBeforeFix } = round;
+  const deletion = findDeletion(proposal.plan, object);
+  if (deletion) return { object, state: checkDeletion(deletion, subject, clusterState), unresolved: undefined };
   const unresolved = isBeforeFix ? undefined : findUnresolved(round, clusterState, object);
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, object) };
   const state = baseline
@@ -203,6 +219,20 @@ function followOperator(plan: Plan, clusterState: ClusterState, target: Target, 
   const found = findObject(clusterState, target);
   if (found.is !== 'found' || !plan.steps.some(({ ref }) => isOperatedBy(found.object, ref))) return baseline;
   return scaleBaseline(baseline, Number(asRecord(found.object.spec).replicas) || baseline.desired);
+}
+
+function checkDeletion({ ref, uid }: DeleteStep, { silencesAlert }: Subject, clusterState: ClusterState): TargetState {
+  const name = formatName(ref);
+  const lookup = clusterState.get(ref);
+  if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
+  if (lookup.is === 'absent')
+    return silencesAlert
+      ? { is: 'unknown', message: `the alert is about ${name}, so nothing can show a recovery after its deletion` }
+      : { is: 'passed' };
+  const { metadata } = lookup.object;
+  if (metadata.uid !== uid) return { is: 'waiting', message: `${name} was created again`, hasError: true };
+  const state = metadata.deletionTimestamp ? describePendingDeletion(lookup.object) : 'still exists';
+  return { is: 'waiting', message: `${name} ${state}` };
 }
 
 function checkOtherObject(plan: Plan, target: Target, context: ObjectContext): TargetState {
