@@ -102,10 +102,7 @@ async function install(namespace: string, identities: RegExp, fields: object): P
 
 async function startServer(script?: Script): Promise<ClusterServer> {
   const model = script && (await startScriptedServer(script));
-  const server = await startClusterServer(controlPlane, {
-    ...(model && { env: model.env }),
-    config: { history: { intervalSeconds: 5 } },
-  });
+  const server = await startClusterServer(controlPlane, model && { env: model.env });
   onTestFinished(async () => {
     await server.kill('SIGTERM');
     await model?.close();
@@ -119,11 +116,7 @@ async function waitForBaseline(server: ClusterServer, namespace: string): Promis
   const isReady = async () => (await kube.deployment('cart')).status?.readyReplicas === 2;
   await pollUntil('ready pods', isReady, { timeoutMs: 60_000 });
   using history = openStoredHistory(server.data);
-  const since = new Date().toISOString();
-  // The first read finds the namespaces, and the next one the grants in them.
-  const first = await pollUntil('a read', async () => history?.getReadTime('prod'), { timeoutMs: 60_000 });
-  const isRead = async () => (history?.getReadTime('prod') ?? '') > ([first, since].sort()[1] ?? '');
-  await pollUntil('a later read', isRead, { timeoutMs: 60_000 });
+  await pollUntil('the first read', async () => history?.getReadTime('prod'), { timeoutMs: 60_000 });
 }
 
 async function lowerMemory(server: ClusterServer, namespace: string): Promise<void> {

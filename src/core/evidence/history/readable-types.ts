@@ -40,7 +40,7 @@ export async function findReadableTypes(
     selectOtherTypes(await findResourceTypes(names.filter((name) => !knownNames.has(name))));
   const global = await findTypes(everywhere);
   const ask = async (namespace: string) => ({ namespace, names: await listReadableResources(namespace) });
-  const local = await pMap(scope ?? selectNamespaces(context, global, intervalSeconds), ask, { concurrency });
+  const local = await pMap(scope ?? (await selectNamespaces(context, global, intervalSeconds)), ask, { concurrency });
   const localNames = [...new Set(local.flatMap(({ names }) => names))].filter((name) => !everywhere.includes(name));
   const further = (await findTypes(localNames)).filter(
     (type) => type.namespaced && !global.some(({ id }) => id === type.id),
@@ -56,12 +56,16 @@ export async function findReadableTypes(
 }
 
 /** Selects the namespaces in which a kind is recorded that only a RoleBinding can have granted, and the next few of all. */
-function selectNamespaces(
-  { previous, startedAt }: ReadContext,
+async function selectNamespaces(
+  { client, previous, startedAt }: ReadContext,
   global: readonly RecordedType[],
   intervalSeconds: number,
 ) {
-  const all = [...previous.keys()].filter((namespace) => namespace !== '').sort();
+  // The history records the failure of this list as a gap.
+  const listed = await client
+    .listObjects({ kind: 'Namespace', ...kinds.Namespace }, { metadataOnly: true })
+    .catch(() => []);
+  const all = [...new Set([...listed.map(({ metadata }) => metadata.name), ...previous.keys()])].filter(Boolean).sort();
   const isGrantedLocally = (kind: string) => !isKnownKind(kind) && !global.some(({ id }) => id === kind);
   const recorded = all.filter((namespace) =>
     previous.get(namespace)?.some(({ value }) => isGrantedLocally(value.type)),
