@@ -6,6 +6,7 @@ import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { isTopLevelDomain } from '../actions/safety/effects/names.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
+import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -52,13 +53,17 @@ export function listSettings({ kind, metadata: { name, namespace = '' }, spec, d
   ];
 }
 
+/** Lists the custom kinds of an object and of its owner, because their names look like those of hosts. */
+const listCustomKinds = (object: KubeObject): string[] =>
+  [object.kind, findResourceManager(object)?.owner?.kind ?? ''].filter((kind) => kind.includes('.'));
+
 /** Returns the configuration in the evidence of the rules. It is only for prose: a step has the names of its own target. */
 export const readConfiguration = memoizeByObject(({ reads, aws }: ClusterStateRecord) => {
   const parts = reads.flatMap(({ result }): unknown[] => {
     if (result.is === 'changes')
       return result.items.map(({ object, diff, manifest }) => [object, diff, manifest?.spec]);
-    if (result.is === 'object') return listSettings(result.object);
-    return result.is === 'objects' ? result.objects.map(listSettings) : [];
+    const objects = result.is === 'object' ? [result.object] : result.is === 'objects' ? result.objects : [];
+    return objects.map((object) => [listSettings(object), listCustomKinds(object)]);
   });
   return toConfiguration([parts, aws?.resources.map(({ ref, state }) => [ref, state])]);
 });

@@ -5,6 +5,7 @@ import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
+import { nameKindOf } from '../../../src/contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
@@ -39,6 +40,8 @@ export interface ConfigFault {
   /** The edits of an `object.patch`. Without them, the plan is a revert. */
   edits?: { replace: string; value: string }[];
   valueFiles?: string[];
+  /** Makes `settings` a custom resource with the same content. */
+  type?: { apiVersion: string; kind: string };
 }
 
 /** Prints a text as a literal block of YAML. */
@@ -54,11 +57,11 @@ export async function planConfigFix(
   fault: ConfigFault,
   { provider = 'github', searchPath = '', hasExecutor = true } = {},
 ) {
-  const { key, good, bad, toFiles, edits, valueFiles } = fault;
-  const target = { kind: 'ConfigMap', namespace: 'shop', name: 'settings' };
+  const { key, good, bad, toFiles, edits, valueFiles, type = { apiVersion: 'v1', kind: 'ConfigMap' } } = fault;
+  const target = { kind: nameKindOf(type), namespace: 'shop', name: 'settings' };
   const toObject = (text: string): KubeObject => ({
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
+    apiVersion: type.apiVersion,
+    kind: target.kind,
     metadata: { namespace: 'shop', name: 'settings', uid: 'u1', labels: { 'argocd.argoproj.io/instance': 'shop' } },
     data: { [key]: text },
   });
@@ -81,9 +84,9 @@ export async function planConfigFix(
     renderer: createRenderer(openPrograms(searchPath)),
   } as unknown as Ports;
 
-  const reads = [...new Set(['ConfigMap', ...consumerKinds] as const)].map((kind) => ({
+  const reads = [...new Set([target.kind, ...consumerKinds] as const)].map((kind) => ({
     query: { verb: 'list' as const, kind, namespace: 'shop' },
-    result: { is: 'objects' as const, objects: kind === 'ConfigMap' ? [live] : [] },
+    result: { is: 'objects' as const, objects: kind === target.kind ? [live] : [] },
   }));
   const cluster = createClusterState({ schema: 'mendgate.cluster-state/1', source: 'demo', at: server.now(), reads });
   const redact = (object: KubeObject) => createEvidenceRedactor('key').json(object);

@@ -61,6 +61,17 @@ describe('a file with a credential in an unchanged line', () => {
   });
 });
 
+test('a custom resource that Argo CD manages is changed in Git', async () => {
+  const type = { apiVersion: 'example.com/v1', kind: 'Cache' };
+  const toCache: ConfigFault['toFiles'] = (text, key) => ({
+    'shop/cache.yaml': printManifest(text, key).replace('v1\nkind: ConfigMap', 'example.com/v1\nkind: Cache'),
+  });
+  const fault = { key: 'policy', good: 'evict lru\n', bad: 'evict never\n', toFiles: toCache, type };
+  const { plan, execute, readPull } = await planConfigFix(fault);
+  expect(await execute(), plan.solution).toMatchObject({ outcome: 'pending', notice: 'review' });
+  expect(readPull(0)).toEqual(toCache(fault.good, fault.key));
+});
+
 test('a pull request is opened and followed in a cluster that has only a reader', async () => {
   const { host, execute, sync } = await planConfigFix(iniFault, { hasExecutor: false });
   await execute();
