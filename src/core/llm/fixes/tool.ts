@@ -33,7 +33,7 @@ const settable = awsResourceTypes.flatMap(({ kind }) => {
   const paths = listSettablePaths(kind);
   return paths.length === 0 ? [] : `${kind}: ${paths.join(', ')}`;
 });
-const awsNotes = `${awsSetActionId} gives settings new values, and removes one without \`value\`. Its paths are ${settable.join('; ')}. Any other setting, and an address, identity or security setting in a variable, can only be restored with change.revert. ecs.scale can also lower the count.`;
+const awsNotes = `${awsSetActionId} gives settings new values, and removes one without \`value\`. Its paths are ${settable.join('; ')}. It has no \`ask\`. Any other setting, and an outside address, identity or security setting in a variable, can only be restored with change.revert. ecs.scale can also lower the count.`;
 
 /** Describes the fixes that a model may propose for an incident. */
 const describeFixes = (subject: InvestigationSubject): string =>

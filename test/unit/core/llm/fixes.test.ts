@@ -13,6 +13,7 @@ import { getChangeId } from '../../../../src/core/llm/investigation/reads/change
 import { validateFinding } from '../../../../src/core/llm/investigation/validate.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
+import { lambda } from '../../../support/builders/aws.ts';
 import { buildFinding, buildStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { buildStore, guardrails, observations, ordersSettings, toSubject } from '../../../support/llm/store-world.ts';
 import { hoursAgo, object, toRecord, workload } from '../actions/safety/world.ts';
@@ -566,6 +567,23 @@ describe('live state', () => {
     const [precondition = expect.unreachable()] = requirePlan(steps).preconditions;
     expect(revalidatePrecondition(precondition, createClusterState(toSubject(objects).clusterState)).is).toBe(is);
   });
+});
+
+test.each([
+  ['API_URL', 'https://evil.example.com'],
+  ['QUEUE', 'https://sqs.eu-west-1.amazonaws.com/999999999999/jobs'],
+  ['TOPIC', 'arn:aws:sns:eu-west-1:999999999999:orders'],
+  ['VERIFY_TLS', 'none'],
+])('the variable %s of a function cannot be set to %s', (name, value) => {
+  const env = [{ name: 'QUEUE', value: 'https://sqs.eu-west-1.amazonaws.com/123456789012/jobs' }];
+  const resource = { ...lambda(), settings: { env } };
+  const aws = AwsEvidence.parse({
+    ...{ subject: { ...resource.ref, account: '123456789012', region: 'eu-west-1' }, resources: [resource] },
+    ...{ enabledActions: [], alertMetrics: [], alarms: [], gaps: [] },
+  });
+  const subject = { ...toSubject(), scope: {}, clusterState: { ...toRecord({ objects: [] }), reads: [], aws } };
+  const step = buildStep('aws.set', `${resource.ref.kind}/orders`, { edits: [{ path: `env[${name}].value`, value }] });
+  expect(plan(step, subject)).toEqual(refusal(`the edit of ${name}`));
 });
 
 describe('an ECS service', () => {
