@@ -33,7 +33,7 @@ function adviseOnPolicy({ error }: RunningFailure): string | undefined {
 }
 
 /** A security group drops packets, so the client times out while its server shows nothing. */
-function adviseOnSecurityGroup({ source, error, callee }: RunningFailure): string | undefined {
+export function adviseOnSecurityGroup({ source, error, callee }: RunningFailure): string | undefined {
   const server = callee?.component;
   if (!error || !isTimeout(error) || !server || !isAwsComponent(server) || !isAwsComponent(source)) return undefined;
   const [from, to] = [source, server].map(({ view }) => toStrings(view.settings?.securityGroups).join(' or '));

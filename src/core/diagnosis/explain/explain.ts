@@ -35,6 +35,7 @@ import { type Failure, type Location, listHosts, listMembers, type NearbyFault }
 import { quoteObservation, rankObservations } from '../observations.ts';
 import { createUrgencyRating } from '../rank/urgency.ts';
 import type { Alerting } from '../symptoms.ts';
+import { adviseOnSecurityGroup } from './aws-access.ts';
 import { explainByContention, explainByNewClient } from './blocking-client.ts';
 import {
   type Explanation,
@@ -328,9 +329,10 @@ function describeUnexplained(running: RunningFailure, source: Component): Explan
   return explainByFailingDependency(failure) ?? describeSource(failure);
 }
 
-/** A rule that describes a symptom knows more. */
-function canBeSource({ cluster, source, relays }: RunningFailure): boolean {
-  if (source.results.some(isSymptomOnly)) return false;
+/** A rule that describes a symptom knows more, unless the error shows which connection may be blocked. */
+function canBeSource(failure: RunningFailure): boolean {
+  const { cluster, source, relays } = failure;
+  if (source.results.some(isSymptomOnly)) return adviseOnSecurityGroup(failure) !== undefined;
   // What an alarm measures is no finding by itself.
   if (!isWorkload(source))
     return (

@@ -272,5 +272,18 @@ describe('a remedy that Mendgate never writes', () => {
       noFix,
       ...logs(`${denial} with an explicit deny in a service control policy`),
     ],
+    [
+      'a database that drops connections',
+      'database-behind-a-proxy',
+      /security group sg-0db of tiles-db admits sg-0fn on port 5432/,
+      noFix,
+      ['tiles-proxy.proxy-abcdefghijkl', 'tiles-db.abcdefghijkl'],
+      ['"Engine"', '"VpcSecurityGroups":{"VpcSecurityGroupMembership":{"VpcSecurityGroupId":"sg-0db"}},"Engine"'],
+      ['"MemorySize"', '"VpcConfig":{"SecurityGroupIds":["sg-0fn"]},"MemorySize"'],
+      ({ account }) => {
+        account.series = account.series.filter(({ namespace }) => namespace !== 'AWS/RDS');
+      },
+      setLog('tiles', ['ERROR connect ETIMEDOUT tiles-db.abcdefghijkl.eu-west-1.rds.amazonaws.com:5432']),
+    ],
   ])('is named for %s', expectRemedy);
 });
