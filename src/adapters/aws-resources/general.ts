@@ -4,6 +4,7 @@ import type { APIGatewayClient, Method } from '@aws-sdk/client-api-gateway';
 import * as z from 'zod';
 import { findResourceType } from '../../contracts/aws/resource-types/registry.ts';
 import { type AwsKind, type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
+import { parseJson } from '../../contracts/common/json.ts';
 import { listRegisteredServices } from './ecs.ts';
 import { type Described, findRefs, ignoreNotFound, type Listing, readPages, type Session } from './session.ts';
 import { listConsumers } from './sqs.ts';
@@ -223,5 +224,5 @@ export const describeAny = (session: Session, ref: AwsRef): Promise<Described> =
 /** Describes a resource of any type by its properties, because it has no metrics that would say more. */
 export const describeProperties = async (session: Session, ref: AwsRef): Promise<Described> => ({
   state: { kind: 'Other', arn: guessArn(session, ref) },
-  properties: JSON.parse(await readProperties(session, ref)),
+  properties: parseJson(await readProperties(session, ref)),
 });

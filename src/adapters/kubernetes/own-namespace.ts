@@ -1,6 +1,9 @@
+import * as z from 'zod';
 import { tryParseJson } from '../../contracts/common/json.ts';
-import { asRecord } from '../../core/evidence/state/parse.ts';
 import type { Connection } from './connection.ts';
+
+const Headers = z.record(z.string(), z.unknown());
+const Claims = z.object({ sub: z.string() });
 
 /**
  * Returns the namespace of the ServiceAccount that a connection acts as, if it acts as one. The Helm chart puts the
@@ -9,8 +12,10 @@ import type { Connection } from './connection.ts';
  * @see https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#schema-for-service-account-private-claims
  */
 export async function readOwnNamespace(connection: Connection): Promise<string | undefined> {
-  const headers = asRecord((await connection.credentials(false)).headers);
+  const headers = Headers.parse((await connection.credentials(false)).headers ?? {});
   const [, claims = ''] = String(headers.Authorization).split('.');
-  const user = headers['Impersonate-User'] ?? asRecord(tryParseJson(Buffer.from(claims, 'base64url').toString())).sub;
+  const user =
+    headers['Impersonate-User'] ??
+    Claims.safeParse(tryParseJson(Buffer.from(claims, 'base64url').toString())).data?.sub;
   return /^system:serviceaccount:([^:]+):/.exec(String(user))?.[1];
 }

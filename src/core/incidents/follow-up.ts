@@ -11,8 +11,8 @@ import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { loadRefusedWrites } from './collect/refused-writes.ts';
 import { canInvestigate, type FollowUp, type LlmHandover } from './llm-state.ts';
+import { loadRefusedWrites } from './refused-writes.ts';
 
 /** The state of an execution is limited in size, and a reason can quote many objects. */
 const maxReasonLength = 4000;

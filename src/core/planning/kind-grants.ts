@@ -1,6 +1,7 @@
 // Grants that name a kind, such as `clusters.postgresql.cnpg.io`, instead of an action group.
 
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
 import { kinds } from '../../contracts/kubernetes/core.ts';
@@ -70,17 +71,18 @@ export const kindGrantRules = {
 export const podDryRunRule: RbacRule = { apiGroup: '', resources: ['pods'], verbs: ['create'] };
 
 /** Whether the dry run of a write to a kind also needs {@link podDryRunRule}. */
-export const hasPodTemplate = (name: string): boolean => new RegExp(kindGrantRules.templatePattern).test(name);
+export const hasPodTemplate = (name: string): boolean =>
+  compileTrustedPattern(kindGrantRules.templatePattern).test(name);
 
 /** Returns the full name of the kind that a grant names. It is undefined if the text does not have the form of one. */
 export function parseGrantName(text: string): string | undefined {
   const name = kindGrantRules.corePlurals.includes(text) ? `${text}.core` : text;
-  return new RegExp(kindGrantRules.namePattern).test(name) ? name : undefined;
+  return compileTrustedPattern(kindGrantRules.namePattern).test(name) ? name : undefined;
 }
 
 /** Says why a kind cannot be granted, as a predicate. Returns undefined if it can. */
 export const findGrantRefusal = (name: string, access: 'read' | 'write'): string | undefined =>
-  kindGrantRules[access].refusals.find(({ pattern }) => new RegExp(pattern).test(name))?.reason;
+  kindGrantRules[access].refusals.find(({ pattern }) => compileTrustedPattern(pattern).test(name))?.reason;
 
 function buildRule(name: string, access: 'read' | 'write'): RbacRule {
   const refusal = findGrantRefusal(name, access);

@@ -1,8 +1,8 @@
 // Names the change of an IAM policy or a security group that an error calls for. Mendgate never makes either.
 
 import { toStrings } from '../../../contracts/aws/resource-types/action.ts';
+import { getMessage, isTimeout } from '../../evidence/logs/error-kinds.ts';
 import { isAwsComponent } from '../graph/aws-component.ts';
-import { getMessage, isTimeout } from '../graph/error-kinds.ts';
 import type { RunningFailure } from './explanation.ts';
 
 /** @see https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html */

@@ -8,6 +8,7 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { type Evidence, toTarget } from '../../evidence/finding.ts';
 import { isSameTarget } from '../../evidence/format.ts';
 import { isDataStoreTemplate } from '../../evidence/graph/data-stores.ts';
+import { isAboutContainer } from '../../evidence/logs/error-kinds.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { toMessageShape } from '../../platform/common/variable-words.ts';
 import { omitUndefined } from '../causes/cause.ts';
@@ -25,7 +26,6 @@ import {
   listReachable,
   type RuleResult,
 } from '../graph/component.ts';
-import { isAboutContainer } from '../graph/error-kinds.ts';
 import type { Graph } from '../graph/graph.ts';
 import { isMeasuredToFail } from '../graph/signals.ts';
 import { hasOwnCause, isActionable, isBystander } from '../graph/source.ts';

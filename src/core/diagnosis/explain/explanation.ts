@@ -9,6 +9,7 @@ import { getStartTime } from '../../evidence/cluster/pods/health.ts';
 import { listDatabaseReads } from '../../evidence/databases/servers.ts';
 import type { Evidence, Grade, Recommendation } from '../../evidence/finding.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
+import { fitsBusyServer, isServerFault, isTimeout } from '../../evidence/logs/error-kinds.ts';
 import { quotePattern } from '../../evidence/logs/pattern.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import { isIdle } from '../../evidence/metrics/degraded-workload.ts';
@@ -16,7 +17,6 @@ import type { ClusterState } from '../../evidence/types.ts';
 import type { Cause } from '../causes/cause.ts';
 import type { Callee, Component, CurrentError } from '../graph/component.ts';
 import { isFailing } from '../graph/component.ts';
-import { fitsBusyServer, isServerFault, isTimeout } from '../graph/error-kinds.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
 import { rankObservations } from '../observations.ts';
 

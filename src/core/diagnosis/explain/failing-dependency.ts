@@ -1,9 +1,16 @@
 import { findContention } from '../../evidence/databases/contention.ts';
 import { findAddressCheck } from '../../evidence/graph/address-checks.ts';
+import {
+  fitsBusyServer,
+  getMessage,
+  hasKind,
+  isServerFault,
+  isTimeout,
+  outageKinds,
+} from '../../evidence/logs/error-kinds.ts';
 import { describeCertificateError } from '../causes/dependency/tls.ts';
 import { dependencyFailing } from '../causes/requests/registry.ts';
 import type { Component, CurrentError } from '../graph/component.ts';
-import { fitsBusyServer, getMessage, hasKind, isServerFault, isTimeout, outageKinds } from '../graph/error-kinds.ts';
 import { isWorkload } from '../graph/workload.ts';
 import type { Explanation, RunningFailure } from './explanation.ts';
 import { describeAddress, describeEndedFailure, type Explainer, quoteError } from './explanation.ts';

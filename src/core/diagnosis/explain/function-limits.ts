@@ -13,10 +13,10 @@ import {
 } from '../../evidence/aws/functions.ts';
 import { formatRecent, median } from '../../evidence/aws/metrics.ts';
 import { isSustained, isViewOf } from '../../evidence/aws/view.ts';
+import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { overloaded } from '../causes/requests/registry.ts';
 import { type AwsComponent, isAwsComponent } from '../graph/aws-component.ts';
 import type { Component } from '../graph/component.ts';
-import { hasKind } from '../graph/error-kinds.ts';
 import { type Explainer, type Explanation, quoteFailure, type RunningFailure } from './explanation.ts';
 
 /** A limit that a function has reached. */

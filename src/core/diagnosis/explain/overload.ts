@@ -4,6 +4,7 @@ import type { Evidence } from '../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../evidence/graph/data-stores.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { type LogLine, readContainerLogs } from '../../evidence/logs/container-log.ts';
+import { isTimeout } from '../../evidence/logs/error-kinds.ts';
 import { compareRates, type RateChange } from '../../evidence/logs/rates.ts';
 import { errorWords } from '../../evidence/logs/severity.ts';
 import { findDegradedCalls } from '../../evidence/metrics/caller-impact.ts';
@@ -15,7 +16,6 @@ import { getWorkloadMetrics } from '../../evidence/metrics/lookup.ts';
 import type { Metric } from '../../evidence/metrics/metric.ts';
 import { overloaded } from '../causes/requests/registry.ts';
 import { isFailing } from '../graph/component.ts';
-import { isTimeout } from '../graph/error-kinds.ts';
 import type { Workload } from '../graph/workload.ts';
 import {
   type Explainer,

@@ -5,10 +5,10 @@ import { getStartTime } from '../../evidence/cluster/pods/health.ts';
 import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../evidence/graph/data-stores.ts';
+import { getMessage, hasKind } from '../../evidence/logs/error-kinds.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { credentialsOutdated } from '../causes/requests/registry.ts';
 import { listMainErrors } from '../graph/component.ts';
-import { getMessage, hasKind } from '../graph/error-kinds.ts';
 import type { Workload, WorkloadError } from '../graph/workload.ts';
 import { type Explainer, hasWorked, quoteError, type WorkloadFailure } from './explanation.ts';
 

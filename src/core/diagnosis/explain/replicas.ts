@@ -10,9 +10,9 @@ import { findMount } from '../../evidence/cluster/pods/mounts.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import type { Evidence } from '../../evidence/finding.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
+import { isAboutContainer } from '../../evidence/logs/error-kinds.ts';
 import { listNewPatterns, type WorkloadPattern } from '../../evidence/logs/workload-patterns.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { isAboutContainer } from '../graph/error-kinds.ts';
 import type { Workload } from '../graph/workload.ts';
 import { minWorkedSeconds } from './explanation.ts';
 

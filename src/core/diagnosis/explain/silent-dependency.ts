@@ -9,13 +9,13 @@ import { getStartTime, hasLostReadiness } from '../../evidence/cluster/pods/heal
 import { listDatabaseReads, listOwnDatabaseReads } from '../../evidence/databases/servers.ts';
 import type { Evidence } from '../../evidence/finding.ts';
 import { getActivity, readContainerLogs } from '../../evidence/logs/container-log.ts';
+import { getMessage, hasKind, isTimeout } from '../../evidence/logs/error-kinds.ts';
 import { quotePattern } from '../../evidence/logs/pattern.ts';
 import { compareRates } from '../../evidence/logs/rates.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { notAnswering } from '../causes/requests/registry.ts';
 import { hasWord } from '../changes/field-weight.ts';
 import { type Component, isFailing, listMainErrors, listNeighbors } from '../graph/component.ts';
-import { getMessage, hasKind, isTimeout } from '../graph/error-kinds.ts';
 import type { Workload } from '../graph/workload.ts';
 import { isWorkload, type WorkloadError } from '../graph/workload.ts';
 import type { WorkloadFailure } from './explanation.ts';

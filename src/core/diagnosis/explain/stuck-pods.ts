@@ -11,6 +11,7 @@ import type { Evidence } from '../../evidence/finding.ts';
 import { hasClientImpact } from '../../evidence/graph/client-errors.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
+import { hasGatewayStatus, hasKind, isTimeout } from '../../evidence/logs/error-kinds.ts';
 import { quotePattern } from '../../evidence/logs/pattern.ts';
 import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { listNewPatterns, type WorkloadPattern } from '../../evidence/logs/workload-patterns.ts';
@@ -18,7 +19,6 @@ import { listServingWorkloads } from '../../evidence/metrics/serving-workloads.t
 import type { ClusterState } from '../../evidence/types.ts';
 import { podsStuck } from '../causes/requests/registry.ts';
 import { isFailing, listReachable } from '../graph/component.ts';
-import { hasGatewayStatus, hasKind, isTimeout } from '../graph/error-kinds.ts';
 import type { Workload, WorkloadError } from '../graph/workload.ts';
 import {
   type Explainer,

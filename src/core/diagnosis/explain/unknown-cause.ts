@@ -1,12 +1,12 @@
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-traits.ts';
 import type { Evidence } from '../../evidence/finding.ts';
+import { getMessage, hasKind } from '../../evidence/logs/error-kinds.ts';
 import { listPodsWithLogs } from '../../evidence/logs/workload-signals.ts';
 import { failureStartsHere } from '../causes/requests/registry.ts';
 import { isThrottled, runsCode } from '../graph/aws.ts';
 import { isAwsComponent } from '../graph/aws-component.ts';
 import { isCertainlyFailing, isFailing, isReported } from '../graph/component.ts';
-import { getMessage, hasKind } from '../graph/error-kinds.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
 import { adviseOnAwsAccess } from './aws-access.ts';
 import {

@@ -3,13 +3,13 @@
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { sum } from '../../evidence/aws/metrics.ts';
 import { findRecent, isViewOf } from '../../evidence/aws/view.ts';
+import { hasKind, outageKinds } from '../../evidence/logs/error-kinds.ts';
 import { dropUrlPaths } from '../../evidence/logs/matcher.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import { taskFailure, taskInterruption } from '../causes/aws/ecs.ts';
 import { type AwsComponent, listSymptoms } from './aws-component.ts';
 import { isCertainlyFailing } from './component.ts';
 import type { Condition } from './condition.ts';
-import { hasKind, outageKinds } from './error-kinds.ts';
 
 /** Describes a resource, given the start of the failure. */
 export function describeAwsCondition(component: AwsComponent, onset: Onset): Condition {

@@ -16,6 +16,7 @@ import { type AwsView, findAwsView, isViewOf, listReached } from '../../evidence
 import { reportsFailedCheck } from '../../evidence/failed-checks.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { isStackFrame, parseLogEntries } from '../../evidence/logs/entries.ts';
+import { outageKinds } from '../../evidence/logs/error-kinds.ts';
 import { foldEntries, type LogPattern } from '../../evidence/logs/pattern.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
@@ -41,7 +42,6 @@ import {
   type RuleResult,
   toOrigin,
 } from './component.ts';
-import { outageKinds } from './error-kinds.ts';
 import { type AlertOnset, dateAlarms, estimateOnset, isSinceOnset, toPeriod } from './onset.ts';
 
 /** The AWS part of a graph. */

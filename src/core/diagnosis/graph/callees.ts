@@ -8,13 +8,13 @@ import { detectEdgeProducts, detectErrorProducts } from '../../evidence/graph/da
 import { isEncrypted, isExternalHost } from '../../evidence/graph/dependency.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getLoggedEdges } from '../../evidence/graph/inferred-edges.ts';
+import { getMessage, hasGatewayStatus, hasKind, isServerFault, isTimeout } from '../../evidence/logs/error-kinds.ts';
 import type { LogPattern } from '../../evidence/logs/pattern.ts';
 import { isDependencySignal } from '../../evidence/logs/resolved.ts';
 import { isThrown } from '../../evidence/logs/severity.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { hasWord } from '../changes/field-weight.ts';
 import { type Callee, isCertainlyFailing, isReported } from './component.ts';
-import { getMessage, hasGatewayStatus, hasKind, isServerFault, isTimeout } from './error-kinds.ts';
 import type { Workload } from './workload.ts';
 
 type WorkloadCallee = Callee<Workload>;

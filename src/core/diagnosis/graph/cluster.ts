@@ -13,6 +13,7 @@ import { toTarget } from '../../evidence/finding.ts';
 import { listCallingWorkloads, listQueueWorkers } from '../../evidence/graph/dependency-path.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { type ContainerLog, getActivity } from '../../evidence/logs/container-log.ts';
+import { getMessage, isAboutContainer } from '../../evidence/logs/error-kinds.ts';
 import { isTelemetryError } from '../../evidence/logs/pattern.ts';
 import { compareRates, type Onset } from '../../evidence/logs/rates.ts';
 import {
@@ -34,7 +35,6 @@ import { describeObjectCondition, describeWorkloadCondition, listWorseMetrics } 
 import { type ClusterContext, listEdges } from './cluster-edges.ts';
 import { observeMetric, observeObject, observePods } from './cluster-observations.ts';
 import { type Component, type Edge, lazy, listMainErrors, listNeighbors } from './component.ts';
-import { getMessage, isAboutContainer } from './error-kinds.ts';
 import { observeLogs } from './log-observations.ts';
 import { goBack, timeoutSeconds } from './onset.ts';
 import { isMeasuredToFail, listSignalEdges } from './signals.ts';

@@ -10,12 +10,12 @@ import type { Address } from '../../evidence/cluster/network/address.ts';
 import type { DataStoreProduct } from '../../evidence/graph/data-stores.ts';
 import type { DependencyEdge } from '../../evidence/graph/edges.ts';
 import { summarizeEntry } from '../../evidence/logs/entries.ts';
+import { hasKind, outageKinds } from '../../evidence/logs/error-kinds.ts';
 import type { LogPattern } from '../../evidence/logs/pattern.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import type { Category } from '../causes/cause.ts';
 import type { ReleasedChange } from '../changes/release.ts';
 import type { Condition } from './condition.ts';
-import { hasKind, outageKinds } from './error-kinds.ts';
 
 /** A Kubernetes object, an AWS resource or a probed service. Its observations are compared with the time before an onset. */
 export interface Component {

@@ -1,6 +1,7 @@
 // The one search for the component in which a failure starts.
 
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { hasKind, isAboutContainer, isTimeout, outageKinds } from '../../evidence/logs/error-kinds.ts';
 import { isRecognized } from '../../evidence/logs/pattern.ts';
 import { hasFixes } from '../causes/derive.ts';
 import { isSymptomOnly } from '../hypothesis.ts';
@@ -16,7 +17,6 @@ import {
   listReachable,
   type RuleResult,
 } from './component.ts';
-import { hasKind, isAboutContainer, isTimeout, outageKinds } from './error-kinds.ts';
 import { isWorkload } from './workload.ts';
 
 const listOwnResults = ({ results }: Component): RuleResult[] => results.filter(({ isEffect }) => !isEffect);

@@ -38,19 +38,21 @@ export async function findReadableTypes(
   const everywhere = await listReadableResources(undefined);
   const findTypes = async (names: readonly string[]) =>
     selectOtherTypes(await findResourceTypes(names.filter((name) => !knownNames.has(name))));
-  const global = await findTypes(everywhere);
+  const clusterWide = await findTypes(everywhere);
   const ask = async (namespace: string) => ({ namespace, names: await listReadableResources(namespace) });
-  const local = await pMap(scope ?? (await selectNamespaces(context, global, intervalSeconds)), ask, { concurrency });
+  const local = await pMap(scope ?? (await selectNamespaces(context, clusterWide, intervalSeconds)), ask, {
+    concurrency,
+  });
   const localNames = [...new Set(local.flatMap(({ names }) => names))].filter((name) => !everywhere.includes(name));
   const further = (await findTypes(localNames)).filter(
-    (type) => type.namespaced && !global.some(({ id }) => id === type.id),
+    (type) => type.namespaced && !clusterWide.some(({ id }) => id === type.id),
   );
   const listNamespaces = (type: RecordedType) =>
     local.filter(({ names }) => names.some((name) => matchesGrantName(name, type))).map(({ namespace }) => namespace);
   const isNamed = ({ type }: ReadableType) => Number([...everywhere, ...localNames].includes(formatGrantName(type)));
   const items = [
     ...further.map((type) => ({ type, namespaces: listNamespaces(type) })),
-    ...global.map((type) => ({ type, namespaces: undefined })),
+    ...clusterWide.map((type) => ({ type, namespaces: undefined })),
   ].sort((a, b) => isNamed(b) - isNamed(a));
   return { items: items.slice(0, maxOtherTypes), isCut: items.length > maxOtherTypes };
 }
@@ -58,7 +60,7 @@ export async function findReadableTypes(
 /** Selects the namespaces in which a kind is recorded that only a RoleBinding can have granted, and the next few of all. */
 async function selectNamespaces(
   { client, previous, startedAt }: ReadContext,
-  global: readonly RecordedType[],
+  clusterWide: readonly RecordedType[],
   intervalSeconds: number,
 ) {
   // The history records the failure of this list as a gap.
@@ -66,7 +68,7 @@ async function selectNamespaces(
     .listObjects({ kind: 'Namespace', ...kinds.Namespace }, { metadataOnly: true })
     .catch(() => []);
   const all = [...new Set([...listed.map(({ metadata }) => metadata.name), ...previous.keys()])].filter(Boolean).sort();
-  const isGrantedLocally = (kind: string) => !isKnownKind(kind) && !global.some(({ id }) => id === kind);
+  const isGrantedLocally = (kind: string) => !isKnownKind(kind) && !clusterWide.some(({ id }) => id === kind);
   const recorded = all.filter((namespace) =>
     previous.get(namespace)?.some(({ value }) => isGrantedLocally(value.type)),
   );

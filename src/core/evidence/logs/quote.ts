@@ -1,5 +1,6 @@
 // Shortens an error message without losing its decisive part.
 
+import { compileTrustedPattern } from '../../../contracts/common/text.ts';
 import { orderedSignatures } from './signatures/registry.ts';
 
 const gap = ' … ';
@@ -42,6 +43,6 @@ const dropLastWord = (text: string): string => text.replace(/\s\S{0,30}$/, '');
 function findReason(text: string, from: number, to: number): number | undefined {
   const searched = text.slice(0, maxSearchedChars);
   const regex = orderedSignatures.find((signature) => signature.regex.test(searched))?.regex;
-  const matches = regex ? [...searched.matchAll(new RegExp(regex, `${regex.flags}g`))] : [];
+  const matches = regex ? [...searched.matchAll(compileTrustedPattern(regex.source, `${regex.flags}g`))] : [];
   return matches.find(({ index, 0: phrase }) => index < to && index + phrase.length + operandChars > from)?.index;
 }

@@ -23,7 +23,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { loadRefusedWrites } from './refused-writes.ts';
+import { loadRefusedWrites } from '../refused-writes.ts';
 import { storeState } from './shared-read.ts';
 
 type EvidencePorts = Pick<

@@ -57,7 +57,7 @@ test.for<[string, Json, AwsResourceEvidence, isDanger: boolean]>([
   ['env[MODE].value', 'slow', orders, false],
   ['eventSources[a1].enabled', false, orders, false],
   ['redrivePolicy.maxReceiveCount', 5, jobs, false],
-  ['env[NODE_OPTIONS].value', '--require=/tmp/a.js', orders, true],
+  ['env[NODE_OPTIONS].value', '--require=/var/work/a.js', orders, true],
   ['reservedConcurrency', 0, orders, true],
   ['messageRetentionPeriod', 60, jobs, true],
 ])('%s of %j is confirmed', ([path, value, resource, isDanger]) => {

@@ -111,7 +111,7 @@ describe('a limit that is reached', () => {
       /ephemeralStorage.* to 1024$/,
       ['"MemorySize":128', '"MemorySize":128,"EphemeralStorage":{"Size":512}'],
       setLevel('Duration', 9000),
-      setLog('feed-builder', ["ERROR Invoke Error ENOSPC: no space left on device, write '/tmp/feed.xml'"]),
+      setLog('feed-builder', ["ERROR Invoke Error ENOSPC: no space left on device, write '/var/work/feed.xml'"]),
     ],
     ['the reserved concurrency', throttles, /reserved concurrency/, /reservedConcurrency.* to 20$/, ...stillThrottled],
     ['the concurrency of an event source', outage, /maximum concurrency/, /maximumConcurrency.* to 10$/, ...backlog],

@@ -234,7 +234,7 @@ describe('a long error', () => {
       'not authorized to perform: kms:Decrypt',
       `ERROR Invoke Error ${JSON.stringify({ errorType: 'Error', errorMessage: `${words(1)}user ${role} is not authorized to perform: kms:Decrypt on the key, ${words(4)}` })}`,
     ],
-    ['no space left on device', `ERROR ${words(4)}write /tmp/export.csv: no space left on device, ${words(3)}`],
+    ['no space left on device', `ERROR ${words(4)}write /var/work/export.csv: no space left on device, ${words(3)}`],
     [
       'password authentication failed for user "audit"',
       `ERROR ${words(12)}password authentication failed for user "audit"`,

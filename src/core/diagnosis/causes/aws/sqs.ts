@@ -5,8 +5,8 @@ import { listMovedSignals } from '../../../evidence/aws/signals.ts';
 import type { AwsView } from '../../../evidence/aws/view.ts';
 import { getLatest, getRecent, isSustained, listRelated } from '../../../evidence/aws/view.ts';
 import { parseLogEntries } from '../../../evidence/logs/entries.ts';
+import { hasKind, isServerFault, outageKinds } from '../../../evidence/logs/error-kinds.ts';
 import { foldEntries } from '../../../evidence/logs/pattern.ts';
-import { hasKind, isServerFault, outageKinds } from '../../graph/error-kinds.ts';
 import type { FixValues } from '../fix.ts';
 import { defineAwsCause } from './define.ts';
 

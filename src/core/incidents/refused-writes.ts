@@ -1,12 +1,12 @@
-import { compareByTime } from '../../../contracts/common/time.ts';
-import type { RefusedWrite } from '../../../contracts/diagnosis/refused-write.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
-import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
-import type { Store } from '../../platform/ports/storage.ts';
-import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
-import { loadItems } from '../../platform/store/read.ts';
-import { schemas } from '../../platform/store/schemas.ts';
+import { compareByTime } from '../../contracts/common/time.ts';
+import type { RefusedWrite } from '../../contracts/diagnosis/refused-write.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import { getDryRunRefusal } from '../learning/spent-fixes.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 const maxRefusals = 5;
 

@@ -1,10 +1,10 @@
 // What an error says about the kind of fault behind it.
 
-import { summarizeEntry } from '../../evidence/logs/entries.ts';
-import type { LogPattern } from '../../evidence/logs/pattern.ts';
-import { isDependencySignal } from '../../evidence/logs/resolved.ts';
-import { isThrown } from '../../evidence/logs/severity.ts';
-import type { LogSignalKind } from '../../evidence/logs/signal.ts';
+import { summarizeEntry } from './entries.ts';
+import type { LogPattern } from './pattern.ts';
+import { isDependencySignal } from './resolved.ts';
+import { isThrown } from './severity.ts';
+import type { LogSignalKind } from './signal.ts';
 
 /** These say that a request failed, and not why. */
 const outcomeKinds: readonly LogSignalKind[] = ['requests-failed', 'crashed'];
