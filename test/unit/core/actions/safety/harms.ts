@@ -591,6 +591,15 @@ export const harms: Harm[] = [
     }),
   ],
   [
+    'deletion',
+    'confirmation',
+    'deletes a claim',
+    (name, bad) =>
+      bad
+        ? { objects: [object('PersistentVolumeClaim', name)], action: 'object.delete' }
+        : { objects: workload(name, [{ pods: ['crashing'] }]), ...evict(`${name}-h1-0`) },
+  ],
+  [
     'not-recreated',
     'confirmation',
     'evicts a pod without a controller',

@@ -23,7 +23,7 @@ export type Baseline = z.infer<typeof Baseline>;
 /**
  * Captures the health of the workload just before execution.
  *
- * @param isRedirected - Whether a Service is about to select other pods. The workload need not keep its endpoints.
+ * @param isRedirected - Whether a Service is about to get other endpoints. The workload need not keep its endpoints.
  * @throws MendgateError `Unavailable` on any evidence gap, because every check would pass against an empty baseline;
  * `Unprocessable` if the workload does not exist.
  */

@@ -1,3 +1,4 @@
+import { listGeneratedKinds } from '../../../../../contracts/kubernetes/dependents.ts';
 import type { Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
 import { listPatches, type PatchStep, targetsCluster } from '../../../../../contracts/remediation/step.ts';
@@ -65,9 +66,15 @@ export const findPlannedValue = (plan: Plan, object: Target, pointer: string): u
     .flatMap(({ changes }) => changes)
     .findLast(({ path }) => path === pointer)?.after;
 
-/** Whether the plan changes which pods a Service selects. */
-export const changesSelector = (plan: Plan, service: Target): boolean =>
-  listPatchesOf(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
+/** Whether the plan may mean a Service to lose endpoints: it changes the selector, or removes wrong endpoints or their pods. */
+export const changesEndpoints = (plan: Plan, service: Target): boolean =>
+  listPatchesOf(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector'))) ||
+  plan.steps.some(
+    ({ ref }) =>
+      ref.namespace === service.namespace &&
+      (/^Endpoint(?:Slice|s\.core)$/.test(ref.kind) ||
+        (findDeletion(plan, ref) && listGeneratedKinds(ref.kind).length > 0)),
+  );
 
 const listPatchesOf = (plan: Plan, object: Target): PatchStep[] =>
   listPatches(plan).filter(({ ref }) => isSameObject(ref, object));

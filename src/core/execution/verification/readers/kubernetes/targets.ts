@@ -37,7 +37,7 @@ import {
 import { checkObject, type ObjectContext } from './objects.ts';
 import { getPlanScope } from './plan-scope.ts';
 import {
-  changesSelector,
+  changesEndpoints,
   createsRevision,
   findDeletion,
   findPlannedValue,
@@ -133,7 +133,7 @@ const isCreated = (plan: Plan, object: Target): boolean =>
 
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
   if (!isLongRunning(object) || isCreated(plan, object) || findDeletion(plan, object)) return { object };
-  const baseline = captureBaseline(clusterState, object, (service) => changesSelector(plan, service));
+  const baseline = captureBaseline(clusterState, object, (service) => changesEndpoints(plan, service));
   const replicas = findPlannedValue(plan, object, '/spec/replicas');
   return { object, baseline: typeof replicas === 'number' ? scaleBaseline(baseline, replicas) : baseline };
 }
