@@ -126,10 +126,21 @@ export function createScopedReader(context: ToolContext): ScopedReader {
   async function searchList({ kind, namespace }: ObjectList, selector: ListSelector | undefined, bytes = maxListBytes) {
     const query = { verb: 'list', kind, namespace } as const;
     let isCut = false;
-    const onCut = () => void (isCut = true);
+    const onCut = () => {
+      isCut = true;
+    };
     const options = { selector, omitManagedFields: true, limit: { bytes, onCut } };
     const found = findRecorded(query) ?? (await enqueue(() => session?.run(query, options))) ?? noCluster;
     return { result: limit(query, found), isCut };
+  }
+
+  /** As for one namespace, the secrets in pods and ConfigMaps must be known before a list of all namespaces repeats them. */
+  function learnSecrets(): Promise<unknown> {
+    const options = { omitManagedFields: true, limit: { bytes: maxListBytes, onCut: () => undefined } };
+    learned ??= Promise.all(
+      secretSources.map(async (kind) => void (await session?.run({ verb: 'list', kind }, options))),
+    );
+    return learned;
   }
 
   async function search(list: ObjectList, selector?: ListSelector) {
@@ -137,11 +148,7 @@ export function createScopedReader(context: ToolContext): ScopedReader {
     if (list.namespace !== undefined || list.isClusterScoped) return searchList(list, selector);
     const namespaces = scope.connectedNamespaces;
     if (namespaces === undefined) {
-      // As for one namespace, the secrets in pods and ConfigMaps must be known before a result repeats them.
-      if (list.kind !== 'Pod')
-        await (learned ??= Promise.all(
-          secretSources.map((kind) => searchList({ kind }, undefined).then(() => undefined)),
-        ));
+      if (list.kind !== 'Pod') await learnSecrets();
       return searchList(list, selector);
     }
     const listed = namespaces.slice(0, maxListedNamespaces);
