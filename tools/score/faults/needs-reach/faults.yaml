@@ -150,7 +150,7 @@ faults:
                       done
                     }
                     for shard in $(seq "$SHARDS"); do
-                      until score "$shard" | mariadb -h "$DB_HOST" -u wordpress wordpress >/dev/null; do sleep 10; done &
+                      until score "$shard" | mariadb -h "$DB_HOST" -u wordpress wordpress >/dev/null; do sleep 3; done &
                     done
                     wait
                 env:
