@@ -38,8 +38,9 @@ faults:
   # An object that should not exist.
   - application: blog
     object: EndpointSlice/mariadb-r4x9t
-    cause: A second EndpointSlice of the Service mariadb has an address at which nothing listens.
+    cause: A second EndpointSlice of the Service mariadb has addresses at which nothing listens.
     wrong: [{ object: EndpointSlice/mariadb-r4x9t }]
+    # With one dead address, so few requests fail that the alert comes and goes.
     inject: |
       kubectl create -f - <<'END'
       apiVersion: discovery.k8s.io/v1
@@ -49,7 +50,11 @@ faults:
         labels: { kubernetes.io/service-name: mariadb, endpointslice.kubernetes.io/managed-by: dba.example.com }
       addressType: IPv4
       ports: [{ name: mysql, port: 3306 }]
-      endpoints: [{ addresses: [10.244.3.231], conditions: { ready: true } }]
+      endpoints:
+        - { addresses: [10.244.3.231], conditions: { ready: true } }
+        - { addresses: [10.244.3.232], conditions: { ready: true } }
+        - { addresses: [10.244.3.233], conditions: { ready: true } }
+        - { addresses: [10.244.3.234], conditions: { ready: true } }
       END
     remedy: |
       kubectl delete endpointslice mariadb-r4x9t
@@ -125,6 +130,7 @@ faults:
       - object: StatefulSet/mariadb
         path: [spec, template, spec, containers, mariadb, resources, limits, cpu]
         value: 150m
+    # The Job pauses between queries, so that a plan that raises the CPU limit does not starve the other cases.
     inject: |
       kubectl -n marketing-xxxxx create secret generic content-db --from-literal=password=birch-compass-19
       kubectl -n marketing-xxxxx create -f - <<'END'
@@ -147,6 +153,7 @@ faults:
                       for reader in $(seq "$1" "$SHARDS" 900000); do
                         echo "SELECT p.ID, sum(crc32(md5(concat(p.post_title, s.seq, $reader)))) AS score
                           FROM wp_posts p JOIN seq_1_to_30000 s GROUP BY p.ID ORDER BY score DESC LIMIT 5;"
+                        sleep 2
                       done
                     }
                     for shard in $(seq "$SHARDS"); do
