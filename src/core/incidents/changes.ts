@@ -2,6 +2,7 @@ import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
 import { removeCopies } from '../../contracts/common/json.ts';
+import { formatKind } from '../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -88,9 +89,12 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
     findOwningProject(projects, { cluster, namespace }) === project;
   const visible = project === undefined || !hasCluster(record) ? changes : limitChanges(changes, isOwned);
   if (visible.length < changes.length) gaps.push(`namespaces outside of project ${project} are not shown`);
+  // The rules name a custom resource without its API group.
+  const isNamed = ({ object }: Change) =>
+    [object.kind, formatKind(object.kind)].some((kind) => named.has(formatObjectRef({ ...object, kind })));
   const views = visible.map((change) => ({
     ...toChangeView(change),
-    ...(named.has(formatObjectRef(change.object)) && { isInFinding: true as const }),
+    ...(isNamed(change) && { isInFinding: true as const }),
   }));
   const commits = record.commits?.filter(({ workload }) => project === undefined || isOwned(workload.namespace));
   return { ...buildChangeReport({ until: record.at, changes: views, gaps }, limits), ...(commits && { commits }) };

@@ -102,7 +102,9 @@ async function install(namespace: string, identities: RegExp, fields: object): P
 
 async function startServer(script?: Script): Promise<ClusterServer> {
   const model = script && (await startScriptedServer(script));
-  const server = await startClusterServer(controlPlane, model && { env: model.env });
+  // A new value in a custom resource has a high risk, for which the default is two approvers.
+  const config = { workflow: { approvals: { high: 1, critical: 1 } } };
+  const server = await startClusterServer(controlPlane, { config, ...(model && { env: model.env }) });
   onTestFinished(async () => {
     await server.kill('SIGTERM');
     await model?.close();
