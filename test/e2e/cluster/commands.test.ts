@@ -407,8 +407,8 @@ test.for<[string, Kind, Fields, Fields]>([
   [
     'an immutable ConfigMap',
     'ConfigMap',
-    { data: { url: `pg://app:${password}@a` } },
-    { data: { url: `pg://app:${password}@b` }, immutable: true },
+    { data: { 'app.conf': `db.password=${password}\ndb.port=1\n` } },
+    { data: { 'app.conf': `db.password=${password}\ndb.port=2\n` }, immutable: true },
   ],
   ['a StatefulSet', 'StatefulSet', workload(pod(), { serviceName: 'a' }), workload(pod(), { serviceName: 'b' })],
 ])(
