@@ -1,5 +1,6 @@
 // A small operator runs a Deployment for each Cache. A server fixes the Cache, and never its Deployment.
 
+import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { buildManifests } from '../../../src/adapters/kubernetes/manifests.ts';
@@ -31,6 +32,7 @@ import {
   scriptAgent,
 } from '../../support/llm/agent-script.ts';
 import { type Script, startScriptedServer } from '../../support/llm/scripted-server.ts';
+import { runCli } from '../../support/process/server-process.ts';
 import { paste } from '../../support/process/shell.ts';
 
 type Cache = KubeObject & { spec: { tiers: [{ 'max memory': string }] } };
@@ -103,7 +105,7 @@ async function install(namespace: string, identities: RegExp, fields: object): P
 async function startServer(script?: Script): Promise<ClusterServer> {
   const model = script && (await startScriptedServer(script));
   // A new value in a custom resource has a high risk, for which the default is two approvers.
-  const config = { workflow: { approvals: { high: 1, critical: 1 } } };
+  const config = { workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } } };
   const server = await startClusterServer(controlPlane, { config, ...(model && { env: model.env }) });
   onTestFinished(async () => {
     await server.kill('SIGTERM');
@@ -212,6 +214,13 @@ test('without the grant, a user runs the command, and the plan names the grant',
 
   const request = await server.waitForRequest(namespace);
   expect(request.dryRun?.missingGrants).toContain(`"--allow caches.example.com=${namespace}"`);
+  const snapshot = join(server.data, '..', 'snapshot');
+  const source = ['--kubeconfig', controlPlane.kubeconfigs.mendgate, '--context', 'reader', '--cluster', 'prod'];
+  await runCli(['snapshot', snapshot, ...source, '--namespace', namespace, `--data=${server.data}`]);
+  expect((await runCli(['plan', '--snapshot', snapshot])).stdout, 'a snapshot gives the same plan').toContain(
+    request.plan.title,
+  );
+
   // The command names the cluster as the server knows it.
   const command = request.steps[0]?.command?.replace('--context prod', '--context admin');
   const terminal = {
