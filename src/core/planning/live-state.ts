@@ -10,7 +10,7 @@ import {
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
-import { AnyKind, Kind } from '../../contracts/kubernetes/core.ts';
+import { AnyKind, type Kind } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
