@@ -39,13 +39,13 @@ export function listSubjects(plan: Plan, affected: readonly Target[], clusterSta
 /** Whether the plan removes, replaces or isolates an object instead of repairing it. Its finding may then remain. */
 function isRetired(plan: Plan, object: Target): boolean {
   const created = plan.steps.filter(({ type }) => type === 'kubernetes.create').map(({ ref }) => ref);
-  if (created.some((ref) => isSameObject(ref, object))) return false;
+  if (created.some((ref) => isSameObject(ref, object)) || findDeletion(plan, object)) return false;
   return (
     isCordoned(plan, object) ||
     isStopped(plan, object) ||
     (object.kind === 'Job' && created.some(({ kind }) => kind === 'Job')) ||
     listRemovedPods(plan).some((pod) => isSameObject(pod, object)) ||
-    plan.steps.some((step) => step.type === 'kubernetes.delete' && !step.dependents && isSameObject(step.ref, object))
+    plan.steps.some((step) => step.type === 'kubernetes.delete' && isSameObject(step.ref, object))
   );
 }
 
@@ -80,10 +80,11 @@ const listPatchesOf = (plan: Plan, object: Target): PatchStep[] =>
   listPatches(plan).filter(({ ref }) => isSameObject(ref, object));
 
 /**
- * Whether the plan suspends a Job, or scales a workload to zero for the sake of another. Its pods then end, so only other
- * objects can show a recovery.
+ * Whether the plan deletes an object, suspends a Job, or scales a workload to zero for the sake of another. Any pods then
+ * end, so only other objects can show a recovery.
  */
 export function isStopped(plan: Plan, object: Target): boolean {
+  if (findDeletion(plan, object)) return true;
   if (object.kind === 'Job') return findPlannedValue(plan, object, '/spec/suspend') === true;
   const isScaledToZero = (target: Target) => findPlannedValue(plan, target, '/spec/replicas') === 0;
   return isScaledToZero(object) && !listAffected(plan).every(isScaledToZero);
