@@ -7,7 +7,12 @@ import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../src/contracts/remediation/plan.ts';
-import { hasRollback, type KubernetesStep, listRollbackOrder } from '../../../src/contracts/remediation/step.ts';
+import {
+  hasRollback,
+  isUndoneByUser,
+  type KubernetesStep,
+  listRollbackOrder,
+} from '../../../src/contracts/remediation/step.ts';
 import { actions, findAction } from '../../../src/core/actions/registry.ts';
 import { getDesiredState } from '../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
@@ -360,9 +365,10 @@ for (const [name, setUp] of Object.entries(cases))
 
     for (const [index] of listRollbackOrder(user.steps).filter(([, step]) => hasRollback(step))) {
       const [step, ownStep] = [user.steps[index], own.steps[index]] as [KubernetesStep, KubernetesStep];
-      await poll(async () => getExecutor(ownStep).rollBack?.(ownStep, own.context)).not.toMatchObject({
-        outcome: 'pending',
-      });
+      if (!isUndoneByUser(ownStep))
+        await poll(async () => getExecutor(ownStep).rollBack?.(ownStep, own.context)).not.toMatchObject({
+          outcome: 'pending',
+        });
       expect(await paste(user.render(step, 'rollback'), 'bash', terminal)).toMatchObject({ code: 0, stderr: '' });
       expect(await observe(step, 'rollback')).toEqual({ is: 'applied' });
     }

@@ -227,7 +227,9 @@ describe('an executor that was granted everything', () => {
   /** Returns a function that runs a step or its rollback until it has ended, or `isEnough` accepts its result. */
   function prepare(step: PlanStep) {
     let output: StepOutput = {};
-    const reportProgress = async (added: StepOutput = {}) => void (output = { ...output, ...added });
+    const reportProgress = async (added: StepOutput = {}) => {
+      output = { ...output, ...added };
+    };
     const base = { ports: { clusters }, proposal: { id: 'p1', cluster: 'real', plan: { steps: [step] } } };
     return async (method: 'execute' | 'rollBack' = 'execute', isEnough = (_: StepResult) => false) => {
       let result: StepResult | undefined;

@@ -254,7 +254,8 @@ describe('writing', () => {
     await expect(dryRunner.delete(ref, uid, options)).rejects.toMatchObject({ code: 'Forbidden' });
     expect(await executor.delete(ref, 'another-uid', options)).toBe('absent');
     expect(await executor.delete(ref, uid, options)).toBe('deleted');
-    expect(await executor.delete(ref, uid, options)).toBe('absent');
+    // The object stays until the garbage collector has released its dependents.
+    await expect.poll(() => executor.delete(ref, uid, options), { timeout: 30_000 }).toBe('absent');
 
     const [live] = await reader.list('Pod', 'shop');
     const pod = { namespace: 'shop', name: live?.metadata.name ?? '', uid: live?.metadata.uid ?? '' };

@@ -343,6 +343,8 @@ test.each(Object.keys(objects) as Kind[])('%s: recreates it and deletes it again
   const plan = await prepare('change.recreate', { manifest }, ref);
   await plan.execute(getVerdict(kind));
   expect(await read(ref)).toMatchObject(manifest);
+  // Only a user deletes an account, because its token Secrets go with it.
+  if (kind === 'ServiceAccount') return;
   await plan.rollBack();
   expect(await read(ref)).toBeUndefined();
 });
