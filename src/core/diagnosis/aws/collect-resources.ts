@@ -3,7 +3,7 @@ import type { AwsDescription, AwsMetric, AwsResourceEvidence } from '../../../co
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
-import { findPastFailure, isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
+import { findFailedLastRun, findPastFailure, isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
 import { type Call, createCallFinder, isAtHost } from './calls.ts';
 import { readProblems } from './logs.ts';
 import { collectMetricSource, discoverMetrics, readSignals } from './metrics.ts';
@@ -82,7 +82,8 @@ export async function collectResource(
   const { state, events, related, settings, properties, revisions, logSources } = description;
   const measured = { ref, state, settings, metrics: await readSignals(collection, { ref, state }) };
   const signals = [measured, ...evidence.resources].map((item) => listMovedSignals({ ...item, evidence, at }));
-  const past = findPastFailure(signals[0] ?? []);
+  const isSubject = formatAwsRef(ref) === formatAwsRef(evidence.subject);
+  const past = findPastFailure(signals[0] ?? []) ?? (isSubject ? findFailedLastRun({ ...measured, at }) : undefined);
   const [onset] = [...signals.flat().filter(isSymptom), ...(past ? [past] : [])].map(({ since }) => since).sort();
   const own = collection.alertMetrics?.get(formatAwsRef(ref));
   const [metrics, logs] = await Promise.all([

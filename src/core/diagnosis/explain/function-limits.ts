@@ -14,6 +14,7 @@ import {
 import { formatRecent, median } from '../../evidence/aws/metrics.ts';
 import { isSustained, isViewOf } from '../../evidence/aws/view.ts';
 import { hasKind } from '../../evidence/logs/error-kinds.ts';
+import { getMaximum } from '../causes/aws/sizing.ts';
 import { overloaded } from '../causes/requests/registry.ts';
 import { type AwsComponent, isAwsComponent } from '../graph/aws-component.ts';
 import type { Component } from '../graph/component.ts';
@@ -55,6 +56,10 @@ export const explainByFunctionLimit: Explainer<Component> = (failure) => {
 
 function toExplanation(failure: RunningFailure, { resource }: AwsComponent, limit: ReachedLimit): Explanation {
   const { path, value, name, unit, use } = limit;
+  const advice =
+    value < getMaximum(resource.kind, path)
+      ? `Raise the ${name} of ${resource.name}, or make its work need less`
+      : `Make the work of ${resource.name} need less, because Lambda allows no higher ${name}`;
   return {
     cause: overloaded,
     object: resource,
@@ -65,7 +70,7 @@ function toExplanation(failure: RunningFailure, { resource }: AwsComponent, limi
       ...(failure.backlog ? [failure.backlog] : quoteFailure(failure, failure.source)),
     ],
     facts: { demandFactor: 1, limit: { path, value } },
-    recommendations: [{ id: 'escalate', message: `Raise the ${name} of ${resource.name}, or make its work need less` }],
+    recommendations: [{ id: 'escalate', message: advice }],
   };
 }
 

@@ -199,6 +199,18 @@ export function findPastFailure(
   return periods.sort((a, b) => secondsBetween(a.endedAt, b.endedAt))[0];
 }
 
+/** Finds the last run of a resource that works only now and then, if that run has failed. One datapoint has no level to leave. */
+export function findFailedLastRun({
+  ref,
+  metrics,
+  at,
+}: Pick<AwsView, 'ref' | 'metrics' | 'at'>): ReturnType<typeof findPastFailure> {
+  const failed = Object.entries(findResourceType(ref.kind)?.signals ?? {})
+    .flatMap(([name, { role }]) => (role === 'errors' ? (metrics[name]?.slice(-1) ?? []) : []))
+    .find((last) => last.value > 0 && findDataEnd([last], at) !== undefined);
+  return failed && { since: failed.at, endedAt: failed.at };
+}
+
 /** Says when a metric left the level of a move, or when its series stopped. */
 function findEnd({ points, endedAt }: Series, run: Datapoints): MovedSignal['ended'] {
   const later = points.filter(({ at }) => at > (run.at(-1)?.at ?? at));

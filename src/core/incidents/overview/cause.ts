@@ -127,7 +127,7 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): EvidenceLine[
 
 function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exhibit {
   const { from, ref, role, message, note, change, quotation } = line;
-  const withNote = (caption: string) => (note === undefined ? caption : `${caption} (${note})`);
+  const withNote = (caption: string) => (note === undefined ? caption : `${caption.replace(/\.$/, '')} (${note})`);
   if (change !== undefined) {
     // Why has already said what a blamed change did.
     const origin = [`Change to ${nameResource(change.object)}`, ...listChangeFacts(change)]

@@ -96,6 +96,7 @@ describe('a limit that is reached', () => {
       ['Status: timeout', 'Status: error\\tError Type: Runtime.OutOfMemory'],
       setLevel('Duration', 9000),
     ],
+    ['the most memory that Lambda allows', feed, /Lambda allows no higher/, noFix, ['128', '10240']],
     [
       'the timeout of work that has grown',
       feed,

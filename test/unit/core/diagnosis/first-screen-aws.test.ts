@@ -295,6 +295,24 @@ test.each<[string, ...Edit[]]>([
   expect(fixes).toEqual([]);
 });
 
+test('the error of a last run that failed long before the alert is shown', async () => {
+  const { text } = await show(
+    'no-data-from-an-idle-function',
+    setLevel('Errors', step(null, 1, 50, 49)),
+    ({ account }) =>
+      account.operations.FilterLogEvents.events.push({
+        group: '/aws/lambda/claims-import-prod',
+        message: 'ERROR NoSuchKey: claims/today.csv does not exist',
+        timestamp: Date.parse(account.at) - 49.5 * 60_000,
+      }),
+  );
+  expect(text).toContain('claims/today.csv does not exist');
+});
+
+test('a flood is said to need more than the tasks that the plan adds', async () => {
+  expect((await show('flood-behind-a-vpc-link')).text).toContain('may have to be blocked');
+});
+
 test.each<[string, ...Edit[]]>([
   ['States.DataLimitExceeded'],
   ['States.Timeout', ['States.DataLimitExceeded', 'States.Timeout']],

@@ -192,6 +192,7 @@ const cpuSaturated = defineAwsCause('service', {
     return {
       confidence: 'likely',
       evidence: [flood ?? [], `CPUUtilization: ${formatRecent(view, 'CPUUtilization')}`, describeTasks(view)].flat(),
+      note: flood && 'more tasks may not be enough, so these requests may have to be blocked',
       advice: `Add tasks or raise the limit of the scaling policy. ${otherwise}`,
       facts: { desired: view.state.desired },
     };

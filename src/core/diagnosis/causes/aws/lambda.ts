@@ -3,7 +3,7 @@ import { canUseConcurrency, describeUsedMemory } from '../../../evidence/aws/fun
 import { sum } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getRecent, isSustained } from '../../../evidence/aws/view.ts';
 import { canExhaust, defineAwsCause, editsSetting } from './define.ts';
-import { raiseLimit } from './sizing.ts';
+import { getMaximum, raiseLimit } from './sizing.ts';
 
 type Calls = { total: number; errors: number };
 
@@ -72,10 +72,14 @@ const outOfMemory = defineAwsCause('function', {
     const [line] = findRecent(view, 'logs', /OutOfMemory|heap out of memory|\bMemoryError/);
     const calls = countRecentCalls(view);
     if (line === undefined || calls.errors === 0) return undefined;
+    const { memoryMb } = view.state;
     return {
       confidence: 'confirmed',
       evidence: [formatCalls(calls), formatEvent(line)],
-      advice: `Raise the memory size from ${view.state.memoryMb} MB`,
+      advice:
+        memoryMb < getMaximum(view.ref.kind, ['memorySize'])
+          ? `Raise the memory size from ${memoryMb} MB`
+          : `Make the work need less memory, because Lambda allows no more than ${memoryMb} MB`,
     };
   },
 });

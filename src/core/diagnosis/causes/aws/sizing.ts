@@ -29,13 +29,18 @@ export function sizeForCpu(view: AwsView, current: number, { guardrails }: FixCo
   };
 }
 
+/** Returns the highest value that AWS accepts for a setting. */
+export function getMaximum(kind: string, path: FieldPath): number {
+  const accepted = findAccepted(kind, path);
+  return (accepted && z.toJSONSchema(accepted).maximum) ?? Infinity;
+}
+
 /** Raises a limit that is reached. What is needed beyond it cannot be measured, so it grows as far as the guardrails allow. */
 export function raiseLimit(
   { path, value: from }: { path: FieldPath; value: number },
   { analysis, guardrails }: FixContext,
 ): FixValues | undefined {
-  const accepted = findAccepted(analysis.object.kind, path);
-  const { maximum = Infinity } = accepted ? z.toJSONSchema(accepted) : {};
+  const maximum = getMaximum(analysis.object.kind, path);
   const ceiling = path[0] === 'memorySize' ? toMebibytes(guardrails.maxMemoryLimit) : Infinity;
   const value = Math.min(Math.ceil(from * guardrails.aws.maxGrowthFactor), maximum, ceiling);
   if (value <= from) return undefined;
