@@ -56,7 +56,7 @@ function parseRequest(request: string): { group: string; namespaces: string[] | 
     throw new MendgateError(
       'InvalidInput',
       `"${name}" is neither an action group nor a kind`,
-      `Use ${known.join(', ')} or all. Name a kind as PLURAL.GROUP, without wildcards.`,
+      `Use ${known.join(', ')} or all. Name a kind as PLURAL.GROUP, such as deployments.apps, without wildcards.`,
     );
   }
   const groups = (name === 'all' ? known : [name]).filter((group) => namespaces === undefined || isNamespaced(group));
