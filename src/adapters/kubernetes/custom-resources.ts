@@ -4,7 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatGrantName, matchesGrantName } from '../../contracts/deployment/clusters.ts';
 import { getKindGroup, getShortKind, isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { type AnyKind, kinds, type OtherKind } from '../../contracts/kubernetes/core.ts';
+import { type AnyKind, formatGroup, kinds, type OtherKind } from '../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
 import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 import { getCollectionPath, validateSegment } from './api-paths.ts';
@@ -85,7 +85,7 @@ export async function findResourceTypes(
   // Each group and type is taken once, so that the server cannot choose the number of requests.
   const all = new Map([coreGroup, ...groups].map((group) => [group.name, group]));
   const findInGroup = async ({ name: group, preferredVersion, versions }: (typeof groups)[number]) => {
-    const own = names.filter((name) => name.slice(name.indexOf('.') + 1) === (group || 'core'));
+    const own = names.filter((name) => name.slice(name.indexOf('.') + 1) === formatGroup(group));
     const found = new Map<string, ResourceType>();
     for (const version of new Set([preferredVersion, ...versions.slice(0, maxVersions)].map((item) => item.version))) {
       for (const type of await listGroupTypes(transport, caller, group, version))

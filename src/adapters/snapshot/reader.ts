@@ -222,18 +222,6 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
           otherObjects.map((object) => [`${object.apiVersion} ${object.kind}`, toResourceType(object)]),
         ).values(),
       ],
-      async listObjects({ kind, group }, { namespace, name }) {
-        const found = otherObjects.filter(
-          (object) =>
-            object.kind === kind &&
-            toResourceType(object).group === group &&
-            object.metadata.namespace === (namespace ?? object.metadata.namespace) &&
-            object.metadata.name === (name ?? object.metadata.name),
-        );
-        // Nothing says whether the snapshot has all objects of such a kind.
-        if (found.length === 0) throw notCollectedError(`${kind} ${name ?? 'objects'}`);
-        return found;
-      },
       async get(ref) {
         if (!isKnownKind(ref.kind)) return listOtherKind(ref.kind, ref)[0];
         const scope = kinds[ref.kind].namespaced ? ref.namespace : undefined;

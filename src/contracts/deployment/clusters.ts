@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { formatGroup } from '../kubernetes/core.ts';
 import { NamespaceName } from '../tenancy/project.ts';
 
 const nonEmptyString = z.string().min(1);
@@ -205,7 +206,7 @@ export interface RbacRule {
 
 /** Returns the name of a kind in a grant, which is `PLURAL.GROUP`. The core API group is written `core`. */
 export const formatGrantName = ({ group, plural }: { group: string; plural: string }): string =>
-  `${plural}.${group || 'core'}`;
+  `${plural}.${formatGroup(group)}`;
 
 /** Whether a name of the form `PLURAL.GROUP` covers a kind. Either part can be `*`. */
 export const matchesGrantName = (name: string, { group, plural }: { group: string; plural: string }): boolean =>

@@ -1,16 +1,13 @@
 // Converts between the one name that Mendgate has for each kind, and the kind and group that the API server has.
 
-import { type AnyKind, type Kind, type KubeObject, kinds } from './core.ts';
-
-/** Stands for the API group without a name, as it does in the Kubernetes documentation. */
-const coreGroup = 'core';
+import { type AnyKind, formatGroup, type Kind, type KubeObject, kinds, parseGroup } from './core.ts';
 
 /** Whether a kind is in the table of {@link kinds}, so that Mendgate knows its schema. */
 export const isKnownKind = (kind: string): kind is Kind => Object.hasOwn(kinds, kind);
 
 /** Returns the name of a kind in an API group, such as `Deployment` or `Certificate.cert-manager.io`. */
 export const nameKind = ({ kind, group }: { kind: string; group: string }): AnyKind =>
-  isKnownKind(kind) && kinds[kind].group === group ? kind : `${kind}.${group || coreGroup}`;
+  isKnownKind(kind) && kinds[kind].group === group ? kind : `${kind}.${formatGroup(group)}`;
 
 /** Returns the name of the kind of a manifest or an owner reference. */
 export const nameKindOf = ({ apiVersion, kind }: { apiVersion: string; kind: string }): AnyKind =>
@@ -22,8 +19,7 @@ export const getShortKind = (kind: string): string => kind.split('.', 1)[0] ?? k
 /** Returns the API group of a kind. That of the core group is empty. */
 export function getKindGroup(kind: AnyKind): string {
   if (isKnownKind(kind)) return kinds[kind].group;
-  const group = kind.slice(kind.indexOf('.') + 1);
-  return group === coreGroup ? '' : group;
+  return parseGroup(kind.slice(kind.indexOf('.') + 1));
 }
 
 /** Returns the namespace in which to look for a kind. Only the cluster knows whether an `OtherKind` has one. */

@@ -105,8 +105,14 @@ export const kinds = {
 export const Kind = z.enum(Object.keys(kinds) as [keyof typeof kinds, ...(keyof typeof kinds)[]]);
 export type Kind = z.infer<typeof Kind>;
 
+/** Names an API group. The one without a name is `core`, as in the Kubernetes documentation. */
+export const formatGroup = (group: string): string => group || 'core';
+
+/** The inverse of {@link formatGroup}. */
+export const parseGroup = (name: string): string => (name === 'core' ? '' : name);
+
 /** A second name for a known kind would get past the checks for that kind. */
-const qualifiedKinds = new Set(Object.entries(kinds).map(([kind, { group }]) => `${kind}.${group || 'core'}`));
+const qualifiedKinds = new Set(Object.entries(kinds).map(([kind, { group }]) => `${kind}.${formatGroup(group)}`));
 /** The name of any other kind. It includes the API group, as in `Certificate.cert-manager.io` or `Endpoints.core`. */
 export const OtherKind = z
   .templateLiteral([
@@ -276,6 +282,9 @@ export const Service = KubeObject.extend({
   }),
 });
 export type Service = z.infer<typeof Service>;
+
+/** The label that names the Service of an EndpointSlice. */
+export const serviceNameLabel = 'kubernetes.io/service-name';
 
 /** A discovery.k8s.io/v1 EndpointSlice. */
 export const EndpointSlice = KubeObject.extend({

@@ -1,6 +1,6 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { getKindGroup, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
-import { AnyKind } from '../../contracts/kubernetes/core.ts';
+import { AnyKind, formatGroup } from '../../contracts/kubernetes/core.ts';
 import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
@@ -92,7 +92,7 @@ async function findTypes(
     .flatMap(({ ref }) => (isKnownKind(ref.kind) ? [] : AnyKind.parse(ref.kind)));
   if (otherKinds.length === 0) return [];
   const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
-  return (await cluster.findResourceTypes?.(otherKinds.map((kind) => `*.${getKindGroup(kind) || 'core'}`))) ?? [];
+  return (await cluster.findResourceTypes?.(otherKinds.map((kind) => `*.${formatGroup(getKindGroup(kind))}`))) ?? [];
 }
 
 const refuseTarget = (name: string): StepCheck => ({

@@ -1,4 +1,4 @@
-import { type KubeObject, LabelSelector, type Pod } from '../../contracts/kubernetes/core.ts';
+import { type KubeObject, LabelSelector, type Pod, serviceNameLabel } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius } from '../../contracts/remediation/plan.ts';
 import type { Write } from '../actions/action.ts';
 import { listKnown } from '../actions/edit.ts';
@@ -93,7 +93,7 @@ function affectsPod(cluster: ClusterState, object: KubeObject, pod: Pod): boolea
     case 'Service':
       return selectsLabels(object, pod.metadata.labels ?? {});
     case 'EndpointSlice': {
-      const service = getServicesByName(cluster, namespace)?.get(labels?.['kubernetes.io/service-name'] ?? '');
+      const service = getServicesByName(cluster, namespace)?.get(labels?.[serviceNameLabel] ?? '');
       return service !== undefined && affectsPod(cluster, service, pod);
     }
     case 'Ingress':

@@ -4,7 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
-import { kinds } from '../../contracts/kubernetes/core.ts';
+import { kinds, parseGroup } from '../../contracts/kubernetes/core.ts';
 import { listKindsDeletedWith } from '../../contracts/kubernetes/dependents.ts';
 import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
 
@@ -89,8 +89,7 @@ function buildRule(name: string, access: 'read' | 'write'): RbacRule {
   if (refusal !== undefined)
     throw new MendgateError('InvalidInput', `${name} ${refusal}`, 'Remove it from the grants.');
   const [plural = '', ...labels] = name.split('.');
-  const group = labels.join('.');
-  return { apiGroup: group === 'core' ? '' : group, resources: [plural], verbs: kindGrantRules[access].verbs };
+  return { apiGroup: parseGroup(labels.join('.')), resources: [plural], verbs: kindGrantRules[access].verbs };
 }
 
 /**

@@ -38,9 +38,6 @@ const groups: GroupsByKind = {
   ServiceAccount: 'service-accounts',
 };
 
-/** Whether an action group covers any patch of a kind. The safety check knows the fields of these kinds. */
-export const isPatchGranted = (kind: string): boolean => Object.hasOwn(groups, kind);
-
 /** The writes of a revert, by the kind of its target. */
 export const revertRules: WriteRule[] = [
   ...toRules('patch', groups),

@@ -3,6 +3,7 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { getShortKind, isKnownKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { serviceNameLabel } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
 import { listKnown } from '../../actions/edit.ts';
@@ -42,7 +43,7 @@ export function isChangeOf({ resource, object }: Dependent, { target }: Differen
   return isSameKind && toTargetKey({ ...target, kind: getShortKind(target.kind) }) === toTargetKey(resource);
 }
 
-const getServiceName = ({ metadata }: KubeObject) => metadata.labels?.['kubernetes.io/service-name'];
+const getServiceName = ({ metadata }: KubeObject) => metadata.labels?.[serviceNameLabel];
 
 /** Returns a weight from 0 to 1 for how much an object can depend on a changed one. */
 export function weighExposure(cluster: ClusterState, difference: Difference, dependent: Dependent): number {

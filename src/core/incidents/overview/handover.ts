@@ -9,7 +9,7 @@ import { controlLabels } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
-import { Kind } from '../../../contracts/kubernetes/core.ts';
+import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { listControls } from '../controls/list.ts';
@@ -187,17 +187,17 @@ function listInspections(incident: Incident): string[] {
     const options = [...(parent && namespace ? [parent, namespace] : []), ...(region ? ['--region', region] : [])];
     return command ? [formatCommand(`aws ${command}`, name, ...options)] : [];
   }
-  const isKnownKind = Kind.safeParse(kind).success && kind !== 'Namespace' && kind !== 'Secret';
+  const canDescribe = isKnownKind(kind) && kind !== 'Namespace';
   if (cluster === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
   const kubectl = formatCommand('kubectl --context', cluster, ...(namespace ? ['-n', namespace] : []));
   const object = `${kind.toLowerCase()}/${name}`;
   const hasCrashed = diagnosis?.findings[0]?.evidence.some(({ ref }) => ref?.type === 'log' && ref.previous);
   return [
     ...(namespace ? [`${kubectl} get pods -o wide`] : []),
-    ...(isKnownKind ? [`${kubectl} describe ${object}`] : []),
+    ...(canDescribe ? [`${kubectl} describe ${object}`] : []),
     ...(kindsWithLogs.has(kind)
       ? [`${kubectl} logs ${object} --all-containers --tail=100${hasCrashed ? ' --previous' : ''}`]
       : []),
-    ...(namespace && !isKnownKind ? [`${kubectl} events --types=Warning`] : []),
+    ...(namespace && !canDescribe ? [`${kubectl} events --types=Warning`] : []),
   ];
 }

@@ -14,6 +14,7 @@ import {
 import type { ClusterStateRecord, RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { getKindGroup, getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { serviceNameLabel } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences } from '../../actions/consumers.ts';
@@ -142,7 +143,7 @@ export function checkTarget(target: Target, subject: InvestigationSubject): stri
 /** Lists the workloads that an object is, owns, serves or configures. */
 function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
   const object = findObject(cluster, target);
-  const routed = target.kind === 'EndpointSlice' && object?.metadata.labels?.['kubernetes.io/service-name'];
+  const routed = target.kind === 'EndpointSlice' && object?.metadata.labels?.[serviceNameLabel];
   if (routed) return listUsers(cluster, { ...target, kind: 'Service', name: routed });
   const [service] = parseServices(target.kind === 'Service' && object ? [object] : []).valid;
   const selected = service ? listSelectedWorkloads(cluster, service) : [];

@@ -117,7 +117,7 @@ export interface Cluster {
     namespace?: string,
     onUnreadable?: (source: string, error: Error) => void,
   ): Promise<KubeObject[]>;
-  /** Lists the objects of any type, or the one with `name`. A snapshot has only the types that `Kind` lacks. */
+  /** Like `list`, for the change history: it takes a type that is already looked up, and can fetch one name or only metadata. */
   listObjects?(
     type: ResourceType,
     query: { namespace?: string; name?: string; metadataOnly?: boolean },

@@ -30,7 +30,7 @@ const deadLetters = defineAwsCause('queue', {
       confidence: 'confirmed',
       evidence: [`${visible} messages from ${sourceQueues.join(', ')} could not be processed`],
       advice: 'Find out why the consumer failed on these messages, and redrive them once it can process them',
-      outlastsCause: findEndedFailure(view) !== undefined,
+      outlastsCause: findEndedOutage(view) !== undefined,
       facts: { sourceQueues: sourceQueues.toSorted() },
     };
   },
@@ -125,7 +125,7 @@ const isStillFailing = (consumer: AwsView): boolean =>
   listMovedSignals(consumer).some(({ role, isWorse }) => isWorse && (role === 'errors' || role === 'throttles'));
 
 /** Finds the minutes in a row in which the consumer of a source queue failed most, if it has stopped failing since. */
-function findEndedFailure(view: Queue): Attempts[] | undefined {
+function findEndedOutage(view: Queue): Attempts[] | undefined {
   if (listConsumers(view).some(isStillFailing)) return undefined;
   const periods = listRelated(view, 'queue').flatMap(({ metrics }) => {
     const deleted = new Map(metrics.NumberOfMessagesDeleted?.map(({ at, value }) => [at, value]));
@@ -155,7 +155,7 @@ function hasOnlyOwnErrors(view: Queue): boolean {
 }
 
 function paceRedrive(view: Queue): FixValues | undefined {
-  const failure = findEndedFailure(view);
+  const failure = findEndedOutage(view);
   if (failure === undefined) return undefined;
   const sources = listRelated(view, 'queue');
   const perMinute = Math.min(...sources.map((source) => median(getRecent(source, 'NumberOfMessagesDeleted')) ?? 0));

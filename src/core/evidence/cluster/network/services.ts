@@ -4,6 +4,7 @@ import {
   type Pod,
   type PodTemplate,
   type Service,
+  serviceNameLabel,
 } from '../../../../contracts/kubernetes/core.ts';
 import { memoizeByLists } from '../../state/list-cache.ts';
 import { parsePods } from '../../state/parse.ts';
@@ -101,7 +102,7 @@ export function countEndpoints(cluster: ClusterState, { metadata }: Pick<Service
   const listResult = cluster.list('EndpointSlice', metadata.namespace);
   if (listResult.is === 'unknown') return undefined;
   const slices = listResult.objects.filter(({ metadata: { namespace, labels } }) => {
-    const serviceName = labels?.['kubernetes.io/service-name'];
+    const serviceName = labels?.[serviceNameLabel];
     return namespace === metadata.namespace && serviceName === metadata.name;
   });
   if (slices.length === 0) return undefined;

@@ -3,7 +3,12 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../../contracts/diagnosis/gaps.ts';
-import { EndpointSlice, formatObjectRef as formatRef, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import {
+  EndpointSlice,
+  formatObjectRef as formatRef,
+  type KubeObject,
+  serviceNameLabel,
+} from '../../../../contracts/kubernetes/core.ts';
 import { findCandidates } from '../../../diagnosis/candidates.ts';
 import { findObjects, listResourceWorkloads } from '../../../diagnosis/subjects.ts';
 import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';
@@ -187,7 +192,7 @@ function describePath(cluster: ClusterState, path: DependencyPath): ToolResult {
 function describeService(cluster: ClusterState, { metadata, spec }: KubeObject): string {
   const slices = cluster.list('EndpointSlice', metadata.namespace);
   const ready = (slices.is === 'found' ? slices.objects : [])
-    .filter((slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === metadata.name)
+    .filter((slice) => slice.metadata.labels?.[serviceNameLabel] === metadata.name)
     .flatMap((slice) => EndpointSlice.safeParse(slice).data?.endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false);
   const { selector, ports, externalName } = asRecord(spec);

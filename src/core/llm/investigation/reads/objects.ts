@@ -3,7 +3,14 @@ import { formatGrantName } from '../../../../contracts/deployment/clusters.ts';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../../../contracts/diagnosis/gaps.ts';
 import { isKnownKind, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
-import { formatObjectRef, Kind, type KubeObject, kinds } from '../../../../contracts/kubernetes/core.ts';
+import {
+  formatGroup,
+  formatObjectRef,
+  Kind,
+  type KubeObject,
+  kinds,
+  serviceNameLabel,
+} from '../../../../contracts/kubernetes/core.ts';
 import { maxConfigValueLength } from '../../../diagnosis/collect/sanitize.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -74,7 +81,7 @@ function findType(types: readonly ResourceType[], text: string): ResourceType | 
   const [, name, wantedGroup] = /^([^.]*)(?:\.(.*))?$/.exec(text.toLowerCase()) ?? [];
   return types.find(
     ({ kind, plural, group }) =>
-      (kind.toLowerCase() === name || plural === name) && [undefined, group || 'core'].includes(wantedGroup),
+      (kind.toLowerCase() === name || plural === name) && [undefined, formatGroup(group)].includes(wantedGroup),
   );
 }
 
@@ -85,7 +92,7 @@ async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<T
   if (/^secrets?(?:\.(?:v1\.?|core)?)?$/i.test(input.kind)) return describeSecretNames(reader, wanted, { filter });
   if (/^endpoints(?:\.v1)?$/i.test(input.kind)) {
     // EndpointSlices replace Endpoints. Their names are generated, so a label selects those of a Service.
-    const selector = [labels, name && `kubernetes.io/service-name=${name}`].filter(Boolean).join(',');
+    const selector = [labels, name && `${serviceNameLabel}=${name}`].filter(Boolean).join(',');
     return readObjects(reader, { ...input, kind: 'EndpointSlice', name: undefined, labels: selector });
   }
   const type = findType(builtInTypes, input.kind) ?? findType(await reader.listTypes(), input.kind);

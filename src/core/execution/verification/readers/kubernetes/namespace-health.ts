@@ -1,5 +1,5 @@
 import { type Instant, parseInstant, secondsBetween, toMillis } from '../../../../../contracts/common/time.ts';
-import { EndpointSlice, type Pod } from '../../../../../contracts/kubernetes/core.ts';
+import { EndpointSlice, type Pod, serviceNameLabel } from '../../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../../contracts/remediation/plan.ts';
 import { findCondition, isActivePod, isReady } from '../../../../evidence/cluster/pods/pod-state.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
@@ -131,7 +131,7 @@ export function countReadyEndpoints(
 ): number {
   const ready = new Set<string>();
   for (const [sliceIndex, object] of slices.entries()) {
-    if (object.metadata.labels?.['kubernetes.io/service-name'] !== service) continue;
+    if (object.metadata.labels?.[serviceNameLabel] !== service) continue;
     const slice = EndpointSlice.safeParse(object);
     if (!slice.success) continue;
     // The EndpointSlice API defines an absent `ready` as true.
