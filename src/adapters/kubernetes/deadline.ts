@@ -43,11 +43,15 @@ export function withReadDeadline(
     }
   }
 
-  const { listObjects, listResourceTypes } = cluster;
+  const { listObjects, listResourceTypes, listReadableResources, findResourceTypes } = cluster;
   return {
     ...cluster,
     ...(listObjects && { listObjects: (...args) => guardRead(() => listObjects(...args)) }),
     ...(listResourceTypes && { listResourceTypes: (...args) => guardRead(() => listResourceTypes(...args)) }),
+    ...(listReadableResources && {
+      listReadableResources: (...args) => guardRead(() => listReadableResources(...args)),
+    }),
+    ...(findResourceTypes && { findResourceTypes: (...args) => guardRead(() => findResourceTypes(...args)) }),
     list: (kind, namespace, options) => guardRead(() => cluster.list(kind, namespace, options)),
     listCustomResources: (...args) => guardRead(async () => (await cluster.listCustomResources?.(...args)) ?? []),
     get: (ref) => guardRead(() => cluster.get(ref)),

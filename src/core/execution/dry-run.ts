@@ -11,6 +11,7 @@ import {
   leaveToUser,
   targetsCluster,
 } from '../../contracts/remediation/step.ts';
+import { mayCause } from '../evidence/cluster/admission/refused-writes.ts';
 import { parseAdmissionError } from '../evidence/cluster/admission/rejection-messages.ts';
 import { isSameTarget } from '../evidence/format.ts';
 import { describeMissingGrants } from '../planning/permissions.ts';
@@ -119,20 +120,14 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepC
   }
 }
 
-/** Objects of these kinds decide whether the API server admits other objects. */
-const admissionKind =
-  /^(?:\w+WebhookConfiguration|\w+AdmissionPolicy(?:Binding)?|ResourceQuota|LimitRange|Namespace)(?:\.|$)/;
-
 /** Finds an earlier step of the plan that may remove what has kept the API server from admitting a step. */
 function findStepForObstacle(error: string, step: PlanStep, { proposal, index }: DryRunContext): PlanStep | undefined {
   const refusal = parseAdmissionError(error);
   if (refusal === undefined) return undefined;
-  // The backend of a webhook is known only by the name of its Service in the error.
-  const names = new Set(refusal.is === 'webhook-unavailable' ? refusal.detail.split(/[^\w-]+/) : [refusal.name]);
   return proposal.plan.steps
     .slice(0, index)
     .filter(hasLastingEffect)
-    .findLast(({ ref }) => !isSameTarget(ref, step.ref) && (admissionKind.test(ref.kind) || names.has(ref.name)));
+    .findLast(({ ref }) => !isSameTarget(ref, step.ref) && mayCause(ref, refusal));
 }
 
 const skip = (message: string): StepDryRun => ({

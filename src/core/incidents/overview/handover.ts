@@ -9,7 +9,7 @@ import { controlLabels } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
-import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { listControls } from '../controls/list.ts';
@@ -187,7 +187,7 @@ function listInspections(incident: Incident): string[] {
     const options = [...(parent && namespace ? [parent, namespace] : []), ...(region ? ['--region', region] : [])];
     return command ? [formatCommand(`aws ${command}`, name, ...options)] : [];
   }
-  const canDescribe = isKnownKind(kind) && kind !== 'Namespace';
+  const canDescribe = AnyKind.safeParse(kind).success && kind !== 'Namespace';
   if (cluster === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
   const kubectl = formatCommand('kubectl --context', cluster, ...(namespace ? ['-n', namespace] : []));
   const object = `${kind.toLowerCase()}/${name}`;

@@ -5,7 +5,8 @@ import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../../contracts/common/text.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
-import { Kind, kinds } from '../../../../contracts/kubernetes/core.ts';
+import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { AnyKind, kinds } from '../../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
 import { describeSubmitter, type ProposedAction } from '../../../../contracts/remediation/submission.ts';
 import { NamespaceName } from '../../../../contracts/tenancy/project.ts';
@@ -92,10 +93,16 @@ function normalizeRequest(request: ProposedAction, body: SubmissionRequest, inde
     );
   }
   const { name, container, namespace = body.namespace } = request.target;
-  const kind = Kind.safeParse(request.target.kind).data;
-  if (kind === undefined) throw invalid(`unknown kind ${request.target.kind}`, 'Use a kind such as Deployment.');
+  const kind = AnyKind.safeParse(request.target.kind).data;
+  if (kind === undefined)
+    throw invalid(
+      `unknown kind ${request.target.kind}`,
+      'Use a kind such as Deployment or Certificate.cert-manager.io.',
+    );
   if (body.cluster === undefined) throw invalid(`a ${kind} needs a cluster`, 'Set cluster.');
-  if (!kinds[kind].namespaced) return { ...request, reason, target: { kind, name } };
+  // An object without a namespace is not found in one, so naming a project's namespace does not lead to it.
+  if (isKnownKind(kind) ? !kinds[kind].namespaced : namespace === undefined)
+    return { ...request, reason, target: { kind, name } };
   if (!NamespaceName.safeParse(namespace).success) throw invalid(`a ${kind} needs a valid namespace`, 'Set namespace.');
   return { ...request, reason, target: { kind, namespace, name, ...(container && { container }) } };
 }
