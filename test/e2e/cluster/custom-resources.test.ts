@@ -202,8 +202,15 @@ test('a deleted custom resource is recreated, and its operator brings the worklo
   const request = await server.waitForRequest(namespace);
   expect(request.steps).toMatchObject([{ title: 'Create Cache cart', runBy: 'mendgate' }]);
   expect(await server.approve(request, { confirm: true })).toMatchObject({ status: 200 });
-  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
+  const incident = await server.waitForEnd(namespace);
+  expect(incident.status).toBe('recovered');
   expect((await kube.deployment('cart')).status?.readyReplicas).toBe(2);
+
+  const asked = await server.send('POST', `/api/v1/proposals/incidents/${incident.id}`, { type: 'undo' });
+  expect(asked).toMatchObject({ status: 202 });
+  expect((await server.waitForRequest(namespace, request)).steps, 'only a user deletes it again').toMatchObject([
+    { runBy: 'user' },
+  ]);
 });
 
 test('without the grant, a user runs the command, and the plan names the grant', async () => {

@@ -10,7 +10,7 @@ import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { DeleteStep, FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
-import { hasRollback, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback, isUndoneByUser, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/diff.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
@@ -87,7 +87,10 @@ function buildUndoPlan(
   const others = undoable.flatMap(({ step }) => buildSwappedStep(step) ?? []);
   const steps = toSteps({ writes, steps: others.map(({ step }) => step) }, 'history').map((step, index) => {
     const { contentHash } = writes[index] ?? {};
-    const byUser = undoable.find((item) => isSameObject(item.step.ref, step.ref))?.step.byUser;
+    const original = undoable.find((item) => isSameObject(item.step.ref, step.ref))?.step;
+    const deletesResource = step.type === 'kubernetes.delete' && original && isUndoneByUser(original);
+    const byUser =
+      original?.byUser ?? (deletesResource && { reason: 'a controller can destroy what the object stands for' });
     return { ...step, ...(contentHash && { contentHash }), ...(byUser && { byUser }) };
   });
   if (steps.length === 0) return { refused: 'its changes are no longer in effect' };
