@@ -1254,6 +1254,16 @@ export const harms: Harm[] = [
     'undoes a change that only its time links to the failure',
     (name, bad) => ({ objects: workload(name, [serving]), ...scale(3), weakLink: bad ? 'time' : 'symptom' }),
   ],
+  [
+    'unlinked',
+    'confirmation',
+    'changes an object that only an LLM links to the incident',
+    (name, bad) => ({
+      objects: workload(name, [serving]),
+      ...scale(3),
+      unlinked: bad ? [{ kind: 'Deployment', name }] : [],
+    }),
+  ],
   ...(['submitter', 'human', 'earlier'] as const).map(
     (source): Harm => [
       'unknown-effect',

@@ -150,6 +150,7 @@ export interface Scenario {
   findings?: PlanInIncident['findings'];
   reverses?: PlanInIncident['plan']['reverses'];
   weakLink?: PlanInIncident['plan']['weakLink'];
+  unlinked?: PlanInIncident['plan']['unlinked'];
   /** Makes the plan an edit in Git, whose rendering shows these other effects. */
   rendered?: RenderedEffect[];
   /** The log of container `app`, by pod. */
@@ -211,6 +212,7 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
       action: call,
       reverses: scenario.reverses,
       weakLink: scenario.weakLink,
+      unlinked: scenario.unlinked,
     },
     cluster,
     findings,
