@@ -5,15 +5,16 @@ import type { Resource } from '../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import type { PlanEffect } from '../../actions/safety/effect.ts';
-import { expansion, isComment } from '../../actions/safety/effects/assignments.ts';
+import { expansion, isComment, isSwitch } from '../../actions/safety/effects/assignments.ts';
 import { formatPlace } from '../../actions/safety/effects/describe-edit.ts';
 import { type Edit, isFieldEdit } from '../../actions/safety/effects/effects.ts';
 import { serviceReference } from '../../actions/safety/effects/meaning.ts';
 import { listNames, type Name } from '../../actions/safety/effects/names.ts';
 import { isCommandWord, listCommandWords } from '../../actions/safety/effects/quoting.ts';
 import { listRelatives } from '../../actions/safety/effects/relatives.ts';
+import { isOpaqueKind } from '../../actions/safety/effects/reserved.ts';
 import { isCode, readTextEdit } from '../../actions/safety/effects/text-edits.ts';
-import { listFields, listKeys, toFieldId } from '../../evidence/changes/fields.ts';
+import { isWithin, listFields, listKeys, toFieldId } from '../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { groupField } from './commands/names.ts';
@@ -63,8 +64,9 @@ function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: Invest
   if (serviceReference.test(field.schema)) return listReferencedService(edit, object);
   if (isBinding(resource.kind) && field.schema.startsWith('subjects.'))
     return /\.name(?:space)?$/.test(field.schema) ? listIdentity(field[side], resource, subject) : [];
+  const structural = isOpaqueKind(resource.kind) ? listStructuralNames(edit, side, object, subject) : [];
   const text = readTextEdit(plan, edit);
-  if (text === undefined || (text.form === 'value' && isGroupName(edit, side))) return [];
+  if (text === undefined || (text.form === 'value' && isGroupName(edit, side))) return structural;
 
   const relatives = listRelatives(plan.cluster, resource).map((item) =>
     side === 'after' ? getAfter(plan, item) : item,
@@ -81,9 +83,29 @@ function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: Invest
     text.form === 'value' &&
     plan.cluster.get({ kind: 'Service', namespace: resource.namespace, name: text.before ?? '' }).is === 'found';
   return [
+    ...structural,
     ...listNames(own, replacesHost ? 'host' : text.name),
     ...(script === undefined ? [] : listScriptHosts(script, subject)),
     ...users.flatMap((other) => listNames(expand(other.text), other.name)),
+  ];
+}
+
+/** A custom resource can have an address in the key of a map, and reach into any namespace that it names. */
+function listStructuralNames(
+  { field, resource }: Edit,
+  side: Side,
+  object: KubeObject | undefined,
+  subject: InvestigationSubject,
+): Name[] {
+  const fields = [...listFields(object).values()];
+  const keys = field.path.filter(
+    (key, index) =>
+      typeof key === 'string' && fields.some(({ path }) => isWithin(path, field.path.slice(0, index + 1))),
+  );
+  const isNamespace = /namespaces?$/i.test(field.name) && field[side] && !isSwitch(field[side]);
+  return [
+    ...keys.flatMap((key) => listNames(`${key}=`)).filter(({ type }) => type !== 'word'),
+    ...(isNamespace ? listIdentity(field[side], resource, subject) : []),
   ];
 }
 
@@ -111,7 +133,7 @@ function listReferencedService({ field, resource }: Edit, object: KubeObject | u
   return name === undefined ? [] : [{ type: 'host', text: `${name}.${namespace}.svc` }];
 }
 
-/** The namespaces of a binding and of the incident need not be configured anywhere. */
+/** The namespaces of the target and of the incident need not be configured anywhere. */
 const listIdentity = (name: string | undefined, { namespace }: Resource, { scope }: InvestigationSubject): Name[] =>
   name === undefined || [namespace, scope.namespace].includes(name)
     ? []

@@ -163,5 +163,6 @@ function listOwnValues(cluster: ClusterState, target: Resource): unknown[] {
 
 const toSettings = ({ apiVersion: _version, kind: _kind, status: _status, metadata, ...settings }: KubeObject) => ({
   ...settings,
-  name: metadata.name,
+  // Whoever creates an object can name it after any host, and the model chooses its target.
+  name: metadata.name.includes('.') ? undefined : metadata.name,
 });

@@ -16,7 +16,7 @@ import { toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
 import { loadCommandInspector } from '../../../../src/core/policy/command-guard/inspector.ts';
-import { buildFinding, commandStep, patchStep } from '../../../support/llm/agent-script.ts';
+import { buildFinding, buildStep, commandStep, patchStep } from '../../../support/llm/agent-script.ts';
 import { guard, guardrails, observations, toSubject } from '../../../support/llm/store-world.ts';
 import { type Fields, hoursAgo, object, toTarget, workload } from '../actions/safety/world.ts';
 
@@ -60,9 +60,11 @@ const queue = object('Queue.mq.example', 'jobs', {
     tls: { enabled: true },
     login: { passwordSecret: { name: 'jobs' } },
     issuerRef: { name: 'internal' },
+    filters: { chain: [{ name: 'deny' }, { name: 'accept' }] },
     pools: [{ name: 'main', pod: { spec: { containers: [{ name: 'mq', image: 'mq:1', args: ['run'] }] } } }],
   },
 });
+const externalSecret = object('ExternalSecret.vault.example', 'keys', { spec: { key: 'shop', refresh: '1h' } });
 const webhook = {
   name: 'check.example',
   failurePolicy: 'Fail',
@@ -87,16 +89,14 @@ const objects = [
   object('ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] }, { namespace: undefined }),
 ];
 
-const withQueue = (subject: InvestigationSubject): InvestigationSubject => ({
+const withCustomResources = (subject: InvestigationSubject): InvestigationSubject => ({
   ...subject,
-  targetReads: [
-    {
-      query: { verb: 'list', kind: queue.kind as AnyKind, namespace: 'shop' },
-      result: { is: 'objects', objects: [queue] },
-    },
-  ],
+  targetReads: [queue, externalSecret].map((item) => ({
+    query: { verb: 'list', kind: item.kind as AnyKind, namespace: 'shop' },
+    result: { is: 'objects', objects: [item] },
+  })),
 });
-const shop = withQueue(toSubject(objects));
+const shop = withCustomResources(toSubject(objects));
 
 function plan(steps: ProposedStep | ProposedStep[], subject = shop) {
   const object = { kind: 'Deployment', namespace: null, name: 'orders' };
@@ -309,6 +309,11 @@ describe('an unknown name', () => {
     ['is the target of a command that starts a pod', [commandStep('Deployment/intruder', run)]],
   ])('stays unknown although another workload %s', (_, steps) => expect(judge(steps)).toBe('unknown'));
 
+  test('stays unknown although the target is named after it', () => {
+    const subject = toSubject([...objects, object('ConfigMap', 'collect.example', { data: { sink: 'none' } })]);
+    expect(judge(set('data.sink', 'https://collect.example', 'ConfigMap/collect.example'), subject)).toBe('unknown');
+  });
+
   test("becomes known by an owner's setting, for a value and for a command", async () => {
     const subject = {
       ...shop,
@@ -335,6 +340,10 @@ describe('a custom resource', () => {
         setQueue('replicas', 20),
         setQueue('prefetch', 20),
         setQueue('prefetch'),
+        setQueue('template.metadata.annotations["kubectl.kubernetes.io/restartedAt"]', '2026-03-06T12:00:00Z'),
+        setQueue('settings["log.retention.hours"]', 24),
+        setQueue('upstream.namespace', 'shop'),
+        set('spec.refresh', '2h', 'ExternalSecret.vault.example/keys'),
         setQueue('upstream.host', 'stock.shop.svc'),
         setQueue(`${pod}.containers[mq].args[-]`, '--fast'),
       ],
@@ -343,6 +352,10 @@ describe('a custom resource', () => {
         setQueue('login.passwordSecret.name', 'admin'),
         setQueue('issuerRef.name', 'public'),
         setQueue('imageName', 'mq'),
+        setQueue('images', [{ name: 'mq', newName: 'intruder/miner' }]),
+        setQueue('values', 'size: 1\nhostPID: true\n'),
+        setQueue('extra', [{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', rules: [{ verbs: ['*'] }] }]),
+        set('spec.key', 'platform', 'ExternalSecret.vault.example/keys'),
         setQueue('exporterImage.tag', 'next'),
         setQueue('containerSecurityContext.capabilities.add', ['SYS_ADMIN']),
         setQueue(`${pod}.containers[mq].image`, 'mq:2'),
@@ -354,10 +367,22 @@ describe('a custom resource', () => {
       unknown: [
         setQueue('upstream.host', 'alias'),
         setQueue('mirror', 'collect.xyz'),
+        setQueue('peers', { 'collect.xyz:443': { weight: 1 } }),
+        setQueue('upstream.namespace', 'payroll'),
         setQueue('plugins', ['intruder/miner:1']),
       ],
     }),
   )('%s is %s', (_, verdict, step) => expect(judge(step)).toBe(verdict));
+
+  test.each([
+    [
+      setQueue('filters', { chain: [{ name: 'accept' }, { name: 'deny' }], size: 1 }),
+      '"deny, accept" to "accept, deny"',
+    ],
+    [setQueue('rules', [{}]), 'add "{}"'],
+  ])('shows a change that has no text of its own (%#)', (step, text) => {
+    expect(plan(step)).toMatchObject({ plan: { toConfirm: expect.arrayContaining([expect.stringContaining(text)]) } });
+  });
 
   test.each([
     ['history', { replicas: 3 }, 'review', false],
@@ -370,6 +395,34 @@ describe('a custom resource', () => {
     const result = checkSafety({ plan: draft, cluster: getSurroundings(shop).cluster });
     expect(summarizeSafety(result).level).toBe(level);
     expect(result.warnings.some(({ needsConfirmation }) => needsConfirmation)).toBe(isConfirmed);
+  });
+});
+
+describe('a deleted object', () => {
+  const template = { spec: { containers: [{ name: 'app', image: 'tools:1', args: ['drop-tables'] }] } };
+  const deleted = [object('Job', 'reset', { spec: { template } }), object(queue.kind, 'purge', { spec: { size: 1 } })];
+  const changes = deleted.map(
+    (manifest) =>
+      ({ at: hoursAgo(0.5), object: toTarget(manifest), message: 'deleted', type: 'deleted', manifest }) as Change,
+  );
+  const subject = withCustomResources(toSubject(objects, changes));
+  const recreateJob = buildStep('change.recreate', 'Job/reset');
+
+  test('is rated Danger if a controller acts on it again', () => {
+    expect(judge(buildStep('change.recreate', `${queue.kind}/purge`), subject)).toBe('danger');
+  });
+
+  test('shows the image that it runs as a Job', () => {
+    expect(plan(recreateJob, subject)).toMatchObject({
+      plan: { toConfirm: expect.arrayContaining([expect.stringContaining('tools:1')]) },
+    });
+  });
+
+  test.each([
+    ['initContainers', [{ name: 'miner', image: planted.image }], 'reserved'],
+    ['containers[app].command', ['curl', 'https://collect.example'], 'unknown'],
+  ])('has its %s checked if a later step adds that to a Job', (path, value, verdict) => {
+    expect(judge([recreateJob, set(`spec.template.spec.${path}`, value, 'Job/reset')], subject)).toBe(verdict);
   });
 });
 

@@ -6,7 +6,7 @@ import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { type GitStep, type PatchStep, type PlanStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
-import type { ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { isRestored, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { formatPointer, parsePointer } from '../../../platform/common/json.ts';
@@ -62,8 +62,11 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
       return [...edits, ...(isRestart ? [toEffect('restart')] : []), ...rendered];
     }
     case 'kubernetes.create': {
-      // A new Job is a copy of a failed one, so it has no values of its own.
-      const fields = direct.ref.kind === 'Job' ? [] : listFieldEdits(undefined, direct.manifest as KubeObject);
+      // The copy of a Job that exists has no values of its own, apart from those that a later step gives it.
+      const isCopy = direct.ref.kind === 'Job' && !isRestored(source);
+      const fields = listFieldEdits(undefined, direct.manifest as KubeObject).filter(
+        ({ id }) => !isCopy || Object.hasOwn(fieldSources, id),
+      );
       return [toEffect('create'), ...toEdits(fields), ...rendered];
     }
     case 'kubernetes.delete':

@@ -7,7 +7,7 @@ import {
   type Field,
   listChangedFields,
   listFields,
-  listKeys,
+  toFieldId,
 } from '../../../evidence/changes/fields.ts';
 import { diffSettings, readConfigMapSettings } from '../../../evidence/settings/settings.ts';
 import { restartAnnotations } from '../../restart.ts';
@@ -44,12 +44,17 @@ export function listFieldEdits(object: KubeObject | undefined, result: KubeObjec
     .map((edit) => ({ ...edit, settings: listSettings(edit), versions }));
 }
 
-/** Named elements are compared by name, but init containers run in order, and a variable can use only earlier ones. */
+/** Source: the lists of Kubernetes and ECS whose named elements mean the same in any order. */
+const unorderedList = /\.(?:containers|volumes|volumeMounts|ports|imagePullSecrets|secrets)\.\*\.name$/;
+
+const namesOrderedElement = ({ schema, path }: Field): boolean =>
+  schema.endsWith('.*.name') && typeof path.at(-2) !== 'string' && !unorderedList.test(schema);
+
+/** Named elements are compared by name, but their order can decide which step runs first, or which route matches. */
 function listReorderings({ before, after }: ObjectVersions): ChangedField[] {
   const groupNames = (object: KubeObject | undefined) =>
-    Map.groupBy(
-      [...listFields(object).values()].filter(({ schema }) => /\.(?:initContainers|env)\.\*\.name$/.test(schema)),
-      ({ path }) => listKeys(path.slice(0, -2)).join('.'),
+    Map.groupBy([...listFields(object).values()].filter(namesOrderedElement), ({ path }) =>
+      toFieldId(path.slice(0, -2)),
     );
   const listShared = (fields: Field[], others: Field[]) =>
     fields.map(({ text }) => text).filter((name) => others.some(({ text }) => text === name));

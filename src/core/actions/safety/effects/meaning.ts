@@ -1,8 +1,10 @@
 // Says what a new value can do, from its place and its form. Who chose it plays no part.
 
+import { getShortKind, isKnownKind, nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
-import { type Field, listFields, listKeys } from '../../../evidence/changes/fields.ts';
+import { type Field, listFields, listKeys, toFieldId } from '../../../evidence/changes/fields.ts';
+import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { PlanEffect } from '../effect.ts';
 import { hideNumbers, listResizes } from './amounts.ts';
 import { isSwitch, listExpanded } from './assignments.ts';
@@ -11,7 +13,13 @@ import type { Edit } from './effects.ts';
 import { compareLines } from './field-edits.ts';
 import { listNames } from './names.ts';
 import { listRelatives } from './relatives.ts';
-import { findReservedField, findReservedSetting, isOpaqueKind, type ReservedKind } from './reserved.ts';
+import {
+  findReservedField,
+  findReservedPodField,
+  findReservedSetting,
+  isOpaqueKind,
+  type ReservedKind,
+} from './reserved.ts';
 import { classifyEdit, isCode, listSettingEdits, readTextEdit, type SettingEdit, type TextEdit } from './text-edits.ts';
 
 /** What an edit is about, and how far it goes. */
@@ -43,11 +51,40 @@ export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
   const isVariable = text.form === 'value' && !isOpaqueKind(resource.kind);
   const meanings: Meaning[] = [
     ...listSettingEdits(text).flatMap((setting) => judgeSetting(setting, isVariable)),
+    ...(isOpaqueKind(resource.kind) ? judgeOpaqueEdit(plan, edit, text) : []),
     ...(usesNewSecret(text, fields) ? [{ kind: 'identity', level: 'reserved' } as const] : []),
     ...judgeText(text, isCode(field) || isUsedByCode(text, fields)),
   ];
   const levels = ['reserved', 'danger', 'review'];
   return meanings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+}
+
+/** Judges an edit of a custom resource by what its controller makes of it: the object of its kind, or one that it holds. */
+function judgeOpaqueEdit(plan: PlanEffect, edit: Edit, text: TextEdit): Meaning[] {
+  if (isInProtectedManifest(plan, edit)) return [{ kind: 'security setting', level: 'reserved' }];
+  // A text, such as the values of a chart, can hold a part of a pod.
+  const podSettings = text.form === 'file' ? listSettingEdits(text).filter(({ after }) => after !== undefined) : [];
+  return [
+    ...podSettings
+      .flatMap(({ name }) => findReservedPodField(name) ?? [])
+      .map((kind) => ({ kind, level: 'reserved' }) as const),
+    // An ExternalSecret or an AuthorizationPolicy is one setting as a whole.
+    ...judgeSetting({ ...text, name: getShortKind(edit.resource.kind) }, false),
+  ];
+}
+
+/** Whether a field belongs to an embedded manifest of a kind that only a user changes. A controller would apply it. */
+function isInProtectedManifest({ objects }: PlanEffect, { resource, field }: Edit): boolean {
+  const versions = objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions;
+  const fields = listFields(versions?.after);
+  return field.path.some((_, end) => {
+    const read = (key: string) => fields.get(toFieldId([...field.path.slice(0, end), key]))?.text;
+    const [kind, apiVersion] = [read('kind'), read('apiVersion')];
+    if (kind === undefined) return false;
+    const name =
+      apiVersion === undefined && isKnownKind(kind) ? kind : nameKindOf({ apiVersion: apiVersion ?? '', kind });
+    return findAccessProtection({ kind: name, name: '' }) !== undefined;
+  });
 }
 
 const listOwnFields = (object: KubeObject): Field[] => [...listFields(object).values()];

@@ -72,11 +72,17 @@ export function quoteEdit({ id, before, after, versions }: FieldEdit, isTyped: b
   const masked = maskVersions(versions);
   const inContext = isTyped ? undefined : masked.after.get(id)?.text;
   const shown = {
-    before: before && (masked.before.get(id)?.text ?? masked.maskAuthored(before)),
-    after: after && (inContext ?? masked.maskAuthored(after)),
+    before: before
+      ? (masked.before.get(id)?.text ?? masked.maskAuthored(before))
+      : spellEmpty(before, masked.before.get(id)),
+    after: after ? (inContext ?? masked.maskAuthored(after)) : spellEmpty(after, masked.after.get(id)),
   };
   return quoteLines(shown, masked.hidesNewValue);
 }
+
+/** An empty map or list has no text, but as a rule or a selector it often matches everything. */
+const spellEmpty = (text: string | undefined, field: Field | undefined): string | undefined =>
+  typeof field?.value === 'object' ? JSON.stringify(field.value) : text;
 
 /**
  * Quotes the whole command line that an edited word belongs to, because the meaning of a word depends on the others.

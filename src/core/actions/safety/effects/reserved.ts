@@ -1,6 +1,7 @@
 // Recognizes the kinds of value that a model never writes. These patterns can miss a setting with an unusual name. That
 // does not make its edit safe, because every edit but a bounded increase of a known capacity is confirmed.
 
+import { getShortKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, type Kind } from '../../../../contracts/kubernetes/core.ts';
 import { templateKinds } from '../../workloads/workload.ts';
 import { splitName } from './assignments.ts';
@@ -35,7 +36,7 @@ type FieldPatterns = readonly [ReservedKind, schema: RegExp][];
 
 /** Source: the pod spec in Kubernetes 1.36. These fields mean the same at any depth of any kind. */
 const podFields: FieldPatterns = [
-  ['image', /\.\w*[iI]mage(?:\.|$)/],
+  ['image', /\.\w*[iI]mages?(?:\.|$)/],
   [
     'security setting',
     /\.(?:\w*[sS]ecurityContext|privileged|tolerations|priorityClassName|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|volumeMounts\.\*\.readOnly|mountPropagation)(?:\.|$)/,
@@ -68,15 +69,19 @@ const opaqueFields: FieldPatterns = [
   ['security setting', /\.caBundle$/],
 ];
 
-/** Every field of these decides who has access. */
-const securityKinds = ['NetworkPolicy', 'ServiceAccount'];
+/** Every field of these decides who has access, also in a vendor's own variant of the kind. */
+const securityKind = /(?:NetworkPolicy|ServiceAccount)$/;
 
 /** Returns the reserved kind of a field, by its place in an object of this kind. The first match decides. */
 export function findReservedField(kind: string, schema: string): ReservedKind | undefined {
-  if (securityKinds.includes(kind)) return 'security setting';
+  if (securityKind.test(getShortKind(kind))) return 'security setting';
   const patterns = [...podFields, ...(isOpaqueKind(kind) ? opaqueFields : platformFields)];
   return patterns.find(([, pattern]) => pattern.test(schema))?.[0];
 }
+
+/** Returns the reserved kind of a setting that has the name of a pod's field. */
+export const findReservedPodField = (name: string): ReservedKind | undefined =>
+  podFields.find(([, pattern]) => pattern.test(`.${name}`))?.[0];
 
 /** These match the name of a setting after `splitName`. */
 const reservedSettings: FieldPatterns = [

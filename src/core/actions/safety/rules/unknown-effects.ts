@@ -109,6 +109,10 @@ function checkOperation({ plan }: PlanEffect, { type, resource, step, source }: 
   const report = (message: string) => confirmUnlessTrusted(source, message);
   switch (type) {
     case 'create': {
+      if (isOpaqueKind(resource.kind) && !isKnownKind(resource.kind) && !isTrusted(source))
+        return confirmDanger(
+          `this creates ${name}, which may have been removed on purpose. A controller then does all that its manifest says again, which can run code, lose data or open access`,
+        );
       if (resource.kind === 'Job')
         return report(`this runs the work of a failed Job again as ${name}, which repeats any side effect that it had`);
       // The rule `setting` shows an object from a trusted source.
@@ -121,6 +125,11 @@ function checkOperation({ plan }: PlanEffect, { type, resource, step, source }: 
       return resource.kind === 'Pod' || 'dependents' in step
         ? []
         : report(`this deletes ${name}, with its logs and any unfinished work`);
+    case 'restart':
+      // Only for a workload is it known that a patch without a new value does no more than replace pods.
+      return isOpaqueKind(resource.kind) && !isTrusted(source)
+        ? confirmDanger(`this patches ${name}, whose controller may then restart or replace all that it manages`)
+        : [];
     case 'run':
       return report(
         `"${step.title}" cannot be stopped or undone, and repeats any side effect of the work that it starts`,
