@@ -42,7 +42,7 @@ function compareValues(field: string, before: Json | undefined, after: Json | un
 }
 
 /** These annotations only make a workload replace its pods. */
-const rolloutField = /\/template\/metadata\/annotations\/(checksum~1config|.*restartedAt)$/;
+const rolloutField = /\/template\/metadata\/annotations\/(checksum~1config|mendgate~1config-checksum|.*restartedAt)$/;
 
 /** Whether a Git step only follows from another, as the new name of a generated ConfigMap does. */
 const isGenerated = (step: PlanStep): boolean => step.type === 'git.change' && step.changes.length === 0;

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../../actions/credentials.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
+import { readDeployedObject } from '../../planning/gitops/hashed-names.ts';
 import {
   findPullRequest,
   openPullRequest,
@@ -17,7 +18,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepDryRun, StepResult } from './executor.ts';
-import { formatName, openForExecution, readObject } from './kubernetes/client.ts';
+import { formatName, openForExecution, openForReading } from './kubernetes/client.ts';
 import { createExecutor } from './kubernetes/create-delete.ts';
 import { patchExecutor } from './kubernetes/patch.ts';
 
@@ -33,8 +34,8 @@ export const gitExecutor: Executor<GitStep> = {
   async observe(step, context) {
     if (isImpliedStep(step)) return { is: 'applied' };
     const isRevert = context.direction === 'rollback';
-    const { absent, original, planned, edited } = await readLiveState(step, context, isRevert, (ref) =>
-      readObject(context, ref),
+    const { absent, original, planned, edited } = await readLiveState(step, context, isRevert, async (ref) =>
+      readDeployedObject(await openForReading(context), ref),
     );
     if (absent) return { is: 'stale', message: `${formatNames(absent)} no longer exists` };
     if (edited) return { is: 'stale', message: `${formatNames(edited)} was edited in another way` };
@@ -112,7 +113,7 @@ const createReader =
     const writer = await openForExecution(context).catch((error) => {
       if (toMendgateError(error).code !== 'Forbidden') throw error;
     });
-    return writer ? writer.cluster.get(ref) : readObject(context, ref);
+    return readDeployedObject(writer?.cluster ?? (await openForReading(context)), ref);
   };
 
 const readLive = (steps: readonly GitStep[], read: ReadObject) => Promise.all(steps.map(({ ref }) => read(ref)));

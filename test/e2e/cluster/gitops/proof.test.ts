@@ -1,4 +1,5 @@
 // Helm and Kustomize are real. No control plane is needed.
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,6 +11,7 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { openDependencies } from '../../../../src/core/planning/gitops/proof/open.ts';
+import type { Subject } from '../../../../src/core/planning/gitops/proof/prove.ts';
 import { openProver, type Proof } from '../../../../src/core/planning/gitops/proof/prove.ts';
 import { toBytes } from '../../../../src/core/planning/gitops/proof/tree.ts';
 import { diffSource } from '../../../../src/core/planning/source-changes.ts';
@@ -49,6 +51,8 @@ const toTree = (files: Files, links: Files = {}) => ({
 });
 
 interface Setup {
+  /** Replaces the Deployment and its planned change. */
+  subject?: Subject;
   files: Files;
   /** The file in which 64Mi becomes 128Mi, or the new content of files. */
   edit: string | Files;
@@ -64,6 +68,7 @@ async function prove({
   owners = [application('prod', { path: 'prod' })],
   marks = argo,
   links,
+  subject,
 }: Setup): Promise<Proof> {
   const live = deployment('cart', '64Mi', { namespace: 'shop', ...marks });
   const planned = diffSource(deployment('cart', '64Mi'), deployment('cart', '128Mi'));
@@ -83,7 +88,7 @@ async function prove({
     mappings: [],
   };
   const edited = typeof edit === 'string' ? { [edit]: files[edit]?.replace('64Mi', '128Mi') ?? '' } : edit;
-  const prover = await openProver(context, [{ live, planned }]);
+  const prover = await openProver(context, [subject ?? { live, planned }]);
   return prover.prove(Object.entries(edited).map(([path, after]) => ({ path, before: files[path] ?? '', after })));
 }
 
@@ -254,6 +259,16 @@ test.for<[string, Setup, RegExp]>([
   ['needs too much memory', withChart({ 'chart/templates/big.yaml': '{{ until 200000000 | len }}' }), /768 MiB/],
 ])('does not prove a source that %s', async ([, setup, reason]) => {
   expect(await prove(setup)).toMatchObject({ verdict: 'unproven', reason: expect.stringMatching(reason) });
+});
+
+test('proves the edit of a generated ConfigMap, although that changes its name', async () => {
+  const files = {
+    'prod/kustomization.yaml': stringify({ configMapGenerator: [{ name: 'cart', literals: ['LIMIT=64Mi'] }] }),
+  };
+  const metadata = { name: 'cart-8f8ttffh6m', namespace: 'shop', ...argo };
+  const live = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { LIMIT: '64Mi' } };
+  const subject = { live, planned: diffSource(live, { ...live, data: { LIMIT: '128Mi' } }) };
+  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ verdict: 'proven' });
 });
 
 test('a chart reaches no server and no cluster', async () => {

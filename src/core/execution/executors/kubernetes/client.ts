@@ -30,14 +30,15 @@ export async function openForExecution({ ports, proposal, attribution }: Executi
   };
 }
 
+type ReadContext = Pick<ObserveContext, 'ports' | 'proposal'>;
+
+/** Opens the plan's cluster with the reader identity. */
+export const openForReading = ({ ports, proposal }: ReadContext): Promise<Cluster> =>
+  ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
+
 /** Reads an object of the plan's cluster with the reader identity. */
-export async function readObject(
-  { ports, proposal }: Pick<ObserveContext, 'ports' | 'proposal'>,
-  ref: ObjectRef,
-): Promise<KubeObject | undefined> {
-  const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
-  return cluster.get(ref);
-}
+export const readObject = async (context: ReadContext, ref: ObjectRef): Promise<KubeObject | undefined> =>
+  (await openForReading(context)).get(ref);
 
 /** Lists the steps that run before this one. A dry run does not see their changes. */
 export const listEarlierSteps = ({ proposal, index }: DryRunContext): PlanStep[] => proposal.plan.steps.slice(0, index);

@@ -4,6 +4,7 @@ import type { SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { diffOrder, diffSource, readField, withField } from '../../source-changes.ts';
+import { isGenerationOf } from '../hashed-names.ts';
 import { hasGeneratedName, parseObjects } from './documents.ts';
 import { isRandomChange } from './random.ts';
 import { cannotRender } from './tree.ts';
@@ -61,6 +62,19 @@ function indexObjects(objects: readonly KubeObject[]): Map<string, KubeObject> {
   return new Map(
     [...groups].flatMap(([key, group]) => group.map((object, index) => [`${key} ${index}`, object] as const)),
   );
+}
+
+/** Gives each generated ConfigMap that an edit has renamed its earlier name, so that only its content differs. */
+export function keepGeneratedNames(before: readonly string[], after: string[]): string[] {
+  const listOnlyIn = (documents: readonly string[], others: readonly string[]) =>
+    parseObjects(documents.filter((text) => /^kind: ConfigMap$/m.test(text) && !others.includes(text)));
+  const added = listOnlyIn(after, before);
+  return listOnlyIn(before, after).reduce((documents, { kind, metadata: { name, namespace } }) => {
+    const [renamed, other] = added.filter(
+      (item) => item.metadata.namespace === namespace && isGenerationOf(item, { kind, name }),
+    );
+    return renamed && !other ? documents.map((text) => text.replaceAll(renamed.metadata.name, name)) : documents;
+  }, after);
 }
 
 /** Lists the objects that differ because of the edit. Only documents whose text or number of copies differs are parsed. */

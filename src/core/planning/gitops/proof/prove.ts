@@ -13,7 +13,14 @@ import { isChecksum, isVersionLabel } from '../../generated-fields.ts';
 import { isSourceOf, readField, withField } from '../../source-changes.ts';
 import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
-import { type ChangedObject, describeDifference, listDeviations, listDifferences, type Renderings } from './compare.ts';
+import {
+  type ChangedObject,
+  describeDifference,
+  keepGeneratedNames,
+  listDeviations,
+  listDifferences,
+  type Renderings,
+} from './compare.ts';
 import { isDefinition, parseObjects } from './documents.ts';
 import { listSideEffects } from './effects.ts';
 import {
@@ -222,7 +229,7 @@ async function renderBoth(
   if (!isDisproof(after) && isJsonEqual(before, after)) return { before, after, again: before };
   // This also fails if the rendering with the edit failed only because the time is up.
   const again = await renderSource(renderer, tree, from);
-  return isDisproof(after) ? after : { before, after, again };
+  return isDisproof(after) ? after : { before, after: keepGeneratedNames(before, after), again };
 }
 
 async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proof> {

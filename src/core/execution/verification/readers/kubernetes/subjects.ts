@@ -1,12 +1,18 @@
 import { listGeneratedKinds } from '../../../../../contracts/kubernetes/dependents.ts';
 import type { Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
-import { listPatches, type PatchStep, targetsCluster } from '../../../../../contracts/remediation/step.ts';
+import {
+  createsObject,
+  listPatches,
+  type PatchStep,
+  targetsCluster,
+} from '../../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../../actions/patch.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { isLongRunning } from '../../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
+import { findGeneratorName } from '../../../../planning/gitops/hashed-names.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 
 /** Lists the objects that a plan names: its target, the objects of its findings and those that it changes. */
@@ -43,11 +49,17 @@ function isRetired(plan: Plan, object: Target): boolean {
   return (
     isCordoned(plan, object) ||
     isStopped(plan, object) ||
+    isRegenerated(plan, object) ||
     (object.kind === 'Job' && created.some(({ kind }) => kind === 'Job')) ||
     listRemovedPods(plan).some((pod) => isSameObject(pod, object)) ||
     plan.steps.some((step) => step.type === 'kubernetes.delete' && isSameObject(step.ref, object))
   );
 }
+
+/** An edit in Git gives a generated ConfigMap another name. */
+const isRegenerated = ({ steps }: Plan, object: Target): boolean =>
+  findGeneratorName(object) !== undefined &&
+  steps.some((step) => step.type === 'git.change' && !createsObject(step) && isSameObject(step.ref, object));
 
 /** Finds the step that deletes an object which should not exist. That object must then stay away. */
 export const findDeletion = ({ steps }: Plan, object: Target): DeleteStep | undefined =>
