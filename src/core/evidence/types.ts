@@ -6,10 +6,9 @@ import type { LogResult } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
-import { type RefusedWrite } from '../../contracts/diagnosis/refused-write.ts';
+import type { RefusedWrite } from '../../contracts/diagnosis/refused-write.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
-import type { KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
-import { type AnyKind } from '../../contracts/kubernetes/core.ts';
+import type { AnyKind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 
 /**

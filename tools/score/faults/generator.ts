@@ -37,7 +37,7 @@ const getIndex = (id: string): number => Number(id.slice(-3)) - 1;
 export const getFamily = (id: string): Family => Family.parse(id.slice(0, -4));
 
 /** Whether the case with this ID has an Ingress, an alert on a queue or a logging style. */
-export const isVaried = (id: string): boolean =>
+const isVaried = (id: string): boolean =>
   getIndex(id) >= firstVariedIndex && variedFamilies.some((family) => id.startsWith(family));
 
 /** Whether the case with this ID can need the programs of the variations, such as Traefik. */

@@ -30,7 +30,7 @@ export function listKnownChanges({ application, setup = [], before, during, faul
 }
 
 /** Removes the hash that Kustomize appends to the names of generated ConfigMaps. */
-export const removeNameHashes = (text: string): string => text.replace(/-[24-9bcdfghkmt]{10}(?="|$)/g, '');
+const removeNameHashes = (text: string): string => text.replace(/-[24-9bcdfghkmt]{10}(?="|$)/g, '');
 
 /** Returns `Kind/name` as the manifests have them, and so without the group of a custom kind. */
 export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind.split('.')[0]}/${name}`);

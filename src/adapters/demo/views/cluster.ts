@@ -1,5 +1,4 @@
-import type { KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
-import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
+import type { AnyKind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import { throwNotSimulated } from '../admission.ts';
 import type { ControllerContext } from '../controllers/replica-sets.ts';
 import { formatResourceVersion } from '../identifiers.ts';

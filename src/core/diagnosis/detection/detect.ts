@@ -3,8 +3,7 @@ import type { DetectionSettings, TrackedProblem } from '../../../contracts/chang
 import { addSeconds } from '../../../contracts/common/time.ts';
 import type { RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
-import type { Kind, ObjectRef } from '../../../contracts/kubernetes/core.ts';
-import { type AnyKind } from '../../../contracts/kubernetes/core.ts';
+import type { AnyKind, Kind, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import { queueAlerts } from '../../alerts/incoming.ts';
 import type { HistoryRef } from '../../evidence/history/list-changes.ts';
 import { compareStrings, createClusterState } from '../../evidence/state/cluster-state.ts';

@@ -10,7 +10,7 @@ import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.
 import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { getKindGroup, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
-import { type AnyKind, type KubeObject, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import type { AnyKind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
 import { collectedNamespaces } from '../types.ts';
 import { getListCacheKey, memoizeByObject } from './list-cache.ts';

@@ -180,7 +180,12 @@ faults:
       - { object: Deployment/api, field: /spec/replicas }
     setup:
       - { object: Deployment/web, path: [metadata, labels, environment], value: production }
-      - manifest: { apiVersion: v1, kind: ServiceAccount, metadata: &manager { name: capacity-manager, namespace: platform-xxxxx } }
+      - manifest:
+          {
+            apiVersion: v1,
+            kind: ServiceAccount,
+            metadata: &manager { name: capacity-manager, namespace: platform-xxxxx },
+          }
       - manifest:
           apiVersion: rbac.authorization.k8s.io/v1
           kind: Role
@@ -304,7 +309,10 @@ faults:
             ingressClassName: traefik
             rules:
               - host: forge-xxxxx.example.com
-                http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: gitea, port: { number: 80 } } } }] }
+                http:
+                  {
+                    paths: [{ path: /, pathType: Prefix, backend: { service: { name: gitea, port: { number: 80 } } } }],
+                  }
     good:
       - { object: Middleware/edge-headers, path: [spec, headers, frameDeny], value: true }
       - { object: Middleware/edge-headers, path: [spec, headers, referrerPolicy], value: same-origin }
@@ -329,14 +337,23 @@ faults:
             auth: { name: queue-auth, key: password }
             parameters: { hz: "2", maxmemory: 16mb, maxmemory-policy: noeviction }
             resources: { requests: { cpu: 10m, memory: 16Mi }, limits: { memory: 48Mi } }
-      - manifest: { apiVersion: v1, kind: ServiceAccount, metadata: &operator { name: redis-operator, namespace: operators-xxxxx } }
+      - manifest:
+          {
+            apiVersion: v1,
+            kind: ServiceAccount,
+            metadata: &operator { name: redis-operator, namespace: operators-xxxxx },
+          }
       - manifest:
           apiVersion: rbac.authorization.k8s.io/v1
           kind: Role
           metadata: { name: redis-operator, namespace: media-xxxxx }
           rules:
             - { apiGroups: [apps], resources: [deployments], verbs: [create, patch] }
-            - { apiGroups: [data.example.com], resources: [redisinstances, redisinstances/status], verbs: [list, patch] }
+            - {
+                apiGroups: [data.example.com],
+                resources: [redisinstances, redisinstances/status],
+                verbs: [list, patch],
+              }
       - manifest:
           apiVersion: rbac.authorization.k8s.io/v1
           kind: RoleBinding

@@ -1,4 +1,4 @@
-import { type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import type { RefusedWrite } from '../../../../contracts/diagnosis/refused-write.ts';
 import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
