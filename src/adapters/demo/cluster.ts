@@ -161,7 +161,7 @@ function authorize(identity: ClusterIdentity, verb: RecordedCall['verb'], ref: O
   const writableKinds = {
     patch: ['Deployment', 'StatefulSet', 'DaemonSet', 'Service', 'ConfigMap'],
     create: identity === 'dryRun' ? ['Pod', 'Service'] : ['Service'],
-    delete: ['Pod', 'Service'],
+    delete: ['Pod', 'Service', 'EndpointSlice'],
     evict: ['Pod'],
   };
   const granted =

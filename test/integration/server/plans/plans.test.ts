@@ -63,7 +63,13 @@ describe('a plan with several steps', () => {
     expect((await finish(server)).reason).toMatch(
       /step 3 .* timed out .*evicted 0 of 1 pods.*disruption budget\. The plan was rolled back/,
     );
-    expect(listWrites(server)).toEqual(['create Service', 'patch Service', 'patch Service', 'delete Service']);
+    expect(listWrites(server)).toEqual([
+      'create Service',
+      'patch Service',
+      'patch Service',
+      'delete Service',
+      'delete EndpointSlice',
+    ]);
   });
 
   test('rolls back a restart after the change that it loads', async () => {
@@ -73,7 +79,13 @@ describe('a plan with several steps', () => {
       evict: () => Promise.reject(new MendgateError('Unprocessable', 'denied by a webhook', 'Change the policy.')),
     }));
     await finish(server);
-    expect(listWrites(server)).toEqual(['create Service', 'patch Service', 'delete Service', 'patch Service']);
+    expect(listWrites(server)).toEqual([
+      'create Service',
+      'patch Service',
+      'delete Service',
+      'delete EndpointSlice',
+      'patch Service',
+    ]);
   });
 
   test('keeps and reports a created object that someone has edited', async () => {

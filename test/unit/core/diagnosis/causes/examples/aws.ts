@@ -98,16 +98,26 @@ export const awsExamples: Example[] = [
     params: { messagesPerSecond: 5 },
   },
   { cause: 'lambda.throttled', evidence: account(lambda({ reservedConcurrency: 0 }, { Throttles: 9 })) },
+  {
+    cause: 'lambda.throttled',
+    evidence: account({
+      ...lambda({ reservedConcurrency: 5 }, { Invocations: 50, Throttles: 9 }),
+      settings: { reservedConcurrency: 5 },
+    }),
+    action: 'aws.set',
+  },
   { cause: 'lambda.timeout', evidence: account(lambda({}, { Invocations: 50, Errors: 9, Duration: 3000 })) },
   {
     cause: 'lambda.out-of-memory',
-    evidence: account(
-      lambda(
+    evidence: account({
+      ...lambda(
         {},
         { Invocations: 50, Errors: 9 },
         'REPORT RequestId: 6f1c Duration: 812.40 ms Memory Size: 128 MB Max Memory Used: 128 MB Status: error Error Type: Runtime.OutOfMemory',
       ),
-    ),
+      settings: { memorySize: 128 },
+    }),
+    action: 'aws.set',
   },
   {
     cause: 'elb.unhealthy-targets',
