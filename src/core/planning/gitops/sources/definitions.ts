@@ -29,7 +29,9 @@ const Kustomization = z.object({
   patchesJson6902: list(Patch),
   images: list(z.object({ name: z.string(), newName: text, newTag: text, digest: text })),
   replicas: list(z.object({ name: z.string(), count: z.number() })),
-  configMapGenerator: list(z.object({ name: z.string(), namespace: text, files: list(z.string()) })),
+  configMapGenerator: list(
+    z.object({ name: z.string(), namespace: text, files: list(z.string()), literals: list(z.string()) }),
+  ),
   helmCharts: list(
     z.object({
       name: text,
@@ -66,7 +68,7 @@ export interface Definition {
   patches: Layer[];
   overlays: Overlay[];
   /**
-   * Absent for a manifest in the repository. `generator` is a ConfigMap whose manifest is the file of the wanted key.
+   * Absent for a manifest in the repository. `generator` is a ConfigMap whose manifest is the file or literal of the wanted key.
    * `remote` stands for whatever a remote base or chart renders, and its manifest is assumed to have the live values.
    */
   origin?: 'generator' | 'remote';
@@ -139,16 +141,23 @@ async function loadGenerated(search: Search, overlay: Overlay): Promise<Definiti
     patches: [],
     overlays: [],
   });
-  if (inline !== undefined)
-    return (object.kind === 'ConfigMap' ? overlay.configMapGenerator : []).flatMap(({ name, namespace, files }) =>
-      files.flatMap((entry): Definition[] => {
-        const [key = '', path = key] = entry.split('=');
-        if (key.split('/').at(-1) !== inline.path.at(-1)) return [];
-        const file = resolvePath(overlay.directory, path);
-        const manifest = { file, document: 0, content: null, isShared: isOutside(search, file) };
-        return [{ ...define(name, manifest), namespace, origin: 'generator' }];
-      }),
-    );
+  if (object.kind === 'ConfigMap') {
+    const key = (inline ?? changes[0])?.path.at(-1);
+    return overlay.configMapGenerator.flatMap(({ name, namespace, files, literals }) => {
+      const inFiles = files.flatMap((entry) => {
+        const [own = '', path = own] = entry.split('=');
+        return own.split('/').at(-1) === key ? { file: resolvePath(overlay.directory, path), content: null } : [];
+      });
+      const inLiterals = literals
+        .filter((literal) => inline === undefined && literal.startsWith(`${key}=`))
+        .map((content) => ({ file: overlay.file, content }));
+      return [...inFiles, ...inLiterals].map((place): Definition => {
+        const manifest = { ...place, document: 0, isShared: isOutside(search, place.file) };
+        return { ...define(name, manifest), namespace, origin: 'generator' };
+      });
+    });
+  }
+  if (inline !== undefined) return [];
   const hasRemote = overlay.helmCharts.length > 0 || [...overlay.resources, ...overlay.bases].some(isRemote);
   if (!hasRemote || !apiVersions.has(object.kind)) return [];
   const content = changes.reduce<Json>((manifest, { path, before }) => {

@@ -25,8 +25,12 @@ const unpatchableLists: readonly unknown[] = ['ports', 'topologySpreadConstraint
  * with other environments, it overrides the value in the overlay instead.
  */
 export async function editManifests(checkout: Checkout, edit: SourceEdit, change: SourceChange): Promise<void> {
-  const definition = await findDefinition(checkout, edit);
+  const definition = await findDefinition(checkout, {
+    ...edit,
+    changes: edit.object.kind === 'ConfigMap' ? [change] : edit.changes,
+  });
   const { manifest, patches, overlays } = definition;
+  if (definition.origin === 'generator') return editGenerator(checkout, manifest, change);
   const setters = [manifest, ...patches].flatMap((layer) => listSetters(layer, change.path));
   const last = setters.at(-1);
   const value = overlays.reduce((current, overlay) => transform(overlay, definition, change, current), last?.value);
@@ -41,6 +45,20 @@ export async function editManifests(checkout: Checkout, edit: SourceEdit, change
   const canEdit = !place.layer.isShared && !isRemovalFromPatch && hasElement(place.layer, place.path);
   if (canEdit) return writeLayer(checkout, place.layer, place.path, change.after);
   return overrideInOverlay(checkout, definition, change, last?.layer);
+}
+
+/** Changes a key of a generated ConfigMap. Its source is a whole file or, if the layer has content, that literal. */
+async function editGenerator(checkout: Checkout, layer: Layer, { path, before, after }: SourceChange): Promise<void> {
+  const { file, content, isShared } = layer;
+  if (isShared) throw cannotEdit(`${file} is shared with other environments`);
+  if (typeof before !== 'string' || typeof after !== 'string')
+    throw cannotEdit(`${formatFieldPath(path)} is added or removed, and Mendgate only edits the keys of a generator`);
+  await checkout.update(file, (text) => {
+    const prefix = content === null ? '' : `${path.at(-1)}=`;
+    const parts = text.split(prefix + before);
+    if (parts.length === 2 && (content !== null || text === before)) return parts.join(prefix + after);
+    throw cannotEdit(`${formatFieldPath(path)} is not in ${file} as it is in the cluster`);
+  });
 }
 
 /** Returns the value of a field after all patches. Mappings are merged, as they are for custom resources. */

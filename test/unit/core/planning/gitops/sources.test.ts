@@ -103,3 +103,17 @@ test('the diff hides secrets in the surrounding lines', () => {
   expect(diff).toContain('+memory: 1Gi');
   expect(diff).not.toContain('hunter2');
 });
+
+test.each([
+  ['pool.ini', 'size = 5\ntls = require\n', 'size = 5\n', 'conf/pool.ini', 'size = 5\n'],
+  ['MODE', 'fast', 'safe', 'kustomization.yaml', expect.stringContaining('MODE=safe')],
+])('edits the key %s of a generated ConfigMap', async (key, before, after, file, text) => {
+  const files = {
+    'kustomization.yaml': 'configMapGenerator: [{name: pool, files: [conf/pool.ini], literals: [MODE=fast]}]',
+    'conf/pool.ini': 'size = 5\ntls = require\n',
+  };
+  const object = { kind: 'ConfigMap', namespace: 'shop', name: 'pool-5f7k2m9b8c' };
+  expect(await editFiles(files, { ...edit, object, changes: [{ path: ['data', key], before, after }] })).toEqual({
+    [file]: text,
+  });
+});
