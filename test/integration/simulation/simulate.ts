@@ -496,7 +496,11 @@ function memoizeByKey<T>(getKey: () => unknown, read: () => Promise<T>): () => P
 type Demo = ReturnType<typeof openDemoCluster>;
 /** Lists Mendgate's own writes, identified by field manager. */
 const listAppliedWrites = (demo: Demo) =>
-  demo.calls().filter((call) => call.outcome === 'applied' && call.manager.startsWith('mendgate-'));
+  demo
+    .calls()
+    .filter((call) => call.outcome === 'applied' && call.manager.startsWith('mendgate-'))
+    // A simulated slice disappears with its Service, so the request to delete it changes nothing.
+    .filter(({ ref }) => ref.kind !== 'EndpointSlice');
 
 /** Fixes the workload as a user would with kubectl. */
 async function fixExternally(demo: Demo): Promise<void> {
