@@ -92,8 +92,13 @@ async function findTypes(
     .filter(targetsCluster)
     .flatMap(({ ref }) => (isKnownKind(ref.kind) ? [] : AnyKind.parse(ref.kind)));
   if (otherKinds.length === 0) return [];
-  const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
-  return (await cluster.findResourceTypes?.(otherKinds.map((kind) => `*.${formatGroup(getKindGroup(kind))}`))) ?? [];
+  const cluster = await ports.clusters
+    .open(requireCluster(proposal), 'dryRun', { session: proposal.id })
+    .catch((error) => {
+      // A read-only cluster has no such identity, and the function that runs this step has no other.
+      if (toMendgateError(error).code !== 'Forbidden') throw error;
+    });
+  return (await cluster?.findResourceTypes?.(otherKinds.map((kind) => `*.${formatGroup(getKindGroup(kind))}`))) ?? [];
 }
 
 const refuseTarget = (name: string): StepCheck => ({
