@@ -9,7 +9,7 @@ import {
   describeUsedMemory,
   type FunctionView,
   findUsedMemory,
-  hasStrainedCallee,
+  hasWorsenedCallee,
 } from '../../evidence/aws/functions.ts';
 import { formatRecent, median } from '../../evidence/aws/metrics.ts';
 import { isSustained, isViewOf } from '../../evidence/aws/view.ts';
@@ -43,7 +43,7 @@ export const explainByFunctionLimit: Explainer<Component> = (failure) => {
   const { view } = source;
   if (isViewOf(view, 'function')) {
     // A function that waits for a dependency reaches its limits too.
-    if (callee !== undefined || hasStrainedCallee(view)) return undefined;
+    if (callee !== undefined || hasWorsenedCallee(view)) return undefined;
     const limit = findFullStorage(view, source) ?? findFullMemory(view, source) ?? findOutgrownTimeout(view, source);
     return limit && toExplanation(failure, source, limit);
   }

@@ -28,7 +28,7 @@ export function describeUsedMemory(view: FunctionView): string[] {
 }
 
 /** Whether a resource that a function calls has got worse. A higher limit would then add to its load. */
-export function hasStrainedCallee(view: AwsView): boolean {
+export function hasWorsenedCallee(view: AwsView): boolean {
   const called = (view.calls ?? []).map(formatAwsRef);
   return view.evidence.resources
     .filter(({ ref }) => called.includes(formatAwsRef(ref)))
@@ -37,5 +37,5 @@ export function hasStrainedCallee(view: AwsView): boolean {
 
 /** Whether more concurrency would get more done. It would not if invocations that fail or wait are what uses it up. */
 export const canUseConcurrency = (view: AwsView): boolean =>
-  !hasStrainedCallee(view) &&
+  !hasWorsenedCallee(view) &&
   !listMovedSignals(view).some((signal) => isSymptom(signal) && ['errors', 'latency'].includes(signal.role ?? ''));
