@@ -2,10 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
-import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
@@ -19,36 +18,20 @@ import type { Store, Write } from '../../../src/core/platform/ports/storage.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
-import {
-  type ControlPlane,
-  createKubeClient,
-  createWorkloadClient,
-  type KubeClient,
-  patchTypes,
-  pollUntil,
-  startControlPlane,
-  stopControlPlane,
-} from '../../../tools/k8s/kube.ts';
+import { createWorkloadClient, patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { appConfig, healthyDeployment } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, deploymentPath } from '../../support/cluster/helpers.ts';
+import { openReader, useControlPlane } from '../../support/cluster/server.ts';
 import { writeFastConfig } from '../../support/process/fast-config.ts';
 import { createDataPath, launcher, startServerProcess } from '../../support/process/server-process.ts';
 import { defaultConfigDir } from '../../support/server/test-server.ts';
 
 // The reader has exactly the declared RBAC rules, so a missing rule shows as a gap.
 
-let controlPlane: ControlPlane;
-let admin: KubeClient;
+const { controlPlane, admin } = useControlPlane({ nodes: 1 });
 let reader: Cluster;
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ nodes: 1 });
-  admin = createKubeClient(controlPlane.kubeconfigs.admin);
-  const path = controlPlane.kubeconfigs.mendgate;
-  const clusters = createKubernetesClusters([{ kind: 'kubeconfig', id: 'prod', path, reader: 'reader' }]);
-  reader = { ...(await clusters.open('prod', 'reader')), getRedactionKey: async () => 'key' };
-});
-afterAll(async () => {
-  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
+  reader = await openReader(controlPlane);
 });
 
 async function send(method: string, path: string, body?: object, type?: string) {

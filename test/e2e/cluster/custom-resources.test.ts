@@ -2,27 +2,18 @@
 
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildManifests } from '../../../src/adapters/kubernetes/manifests.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { ProposedStep } from '../../../src/contracts/llm/investigation.ts';
 import { resolveGrants } from '../../../src/core/planning/permissions.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
-import {
-  type ControlPlane,
-  createKubeClient,
-  createWorkloadClient,
-  type KubeClient,
-  patchTypes,
-  pollUntil,
-  startControlPlane,
-  stopControlPlane,
-} from '../../../tools/k8s/kube.ts';
+import { createWorkloadClient, patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { applyManifests } from '../../../tools/k8s/rbac.ts';
 import { faults, healthyDeployment } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, createAppNamespace, waitForSymptom } from '../../support/cluster/helpers.ts';
-import { type ClusterServer, startClusterServer } from '../../support/cluster/server.ts';
+import { type ClusterServer, startServerForTest, useControlPlane } from '../../support/cluster/server.ts';
 import {
   type AgentInput,
   answerWith,
@@ -31,7 +22,6 @@ import {
   patchStep,
   scriptAgent,
 } from '../../support/llm/agent-script.ts';
-import { type Script, startScriptedServer } from '../../support/llm/scripted-server.ts';
 import { runCli } from '../../support/process/server-process.ts';
 import { paste } from '../../support/process/shell.ts';
 
@@ -42,14 +32,11 @@ const password = 'hunter2-Zq81x';
 const toSpec = (memory: string) => ({ tiers: [{ 'max memory': memory }] });
 const toPath = (namespace: string) => `/apis/${apiVersion}/namespaces/${namespace}/caches/cart`;
 
-let controlPlane: ControlPlane;
-let admin: KubeClient;
+const { controlPlane, admin } = useControlPlane({ nodes: 2 });
 let isRunning = true;
 let operator: Promise<void>;
 
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ nodes: 2 });
-  admin = createKubeClient(controlPlane.kubeconfigs.admin);
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   await admin('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: 'caches.example.com' },
@@ -67,7 +54,6 @@ beforeAll(async () => {
 afterAll(async () => {
   isRunning = false;
   await operator;
-  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
 });
 
 async function runOperator(): Promise<void> {
@@ -102,18 +88,6 @@ async function install(namespace: string, identities: RegExp, fields: object): P
   await createWorkloadClient(admin, namespace).create(toPath(namespace).replace(/\/cart$/, ''), cache);
 }
 
-async function startServer(script?: Script): Promise<ClusterServer> {
-  const model = script && (await startScriptedServer(script));
-  // A new value in a custom resource has a high risk, for which the default is two approvers.
-  const config = { workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } } };
-  const server = await startClusterServer(controlPlane, { config, ...(model && { env: model.env }) });
-  onTestFinished(async () => {
-    await server.kill('SIGTERM');
-    await model?.close();
-  });
-  return server;
-}
-
 /** Waits until the Deployment is healthy, and the history has seen the Cache. */
 async function waitForBaseline(server: ClusterServer, namespace: string): Promise<void> {
   const kube = createWorkloadClient(admin, namespace);
@@ -139,7 +113,7 @@ function recommend({ observations: all }: AgentInput, namespace: string, step: P
 test("without a model, the owner's change is reverted, verified and undone", async () => {
   const namespace = 'rules';
   await install(namespace, /./, { spec: toSpec('256Mi') });
-  const server = await startServer();
+  const server = await startServerForTest(controlPlane);
   await lowerMemory(server, namespace);
 
   const request = await server.waitForRequest(namespace);
@@ -167,7 +141,8 @@ test("a model's edit of the Deployment is refused with the name of its owner, wh
   await install(namespace, /./, { spec: { ...toSpec('64Mi'), password } });
   await waitForSymptom(admin, namespace, faults.oom, 'cart');
   const seen: string[] = [];
-  const server = await startServer(
+  const server = await startServerForTest(
+    controlPlane,
     scriptAgent([], (input) => {
       seen.push(JSON.stringify(input));
       const owner = /make it in (\S+) cart/.exec(input.problems.join())?.[1];
@@ -192,7 +167,10 @@ test('a deleted custom resource is recreated, and its operator brings the worklo
   const namespace = 'deleted';
   await install(namespace, /./, { spec: toSpec('256Mi') });
   const recreate = buildStep('change.recreate', `${kind}/cart`);
-  const server = await startServer(scriptAgent([], (input) => recommend(input, namespace, recreate)));
+  const server = await startServerForTest(
+    controlPlane,
+    scriptAgent([], (input) => recommend(input, namespace, recreate)),
+  );
   await waitForBaseline(server, namespace);
   await admin('DELETE', toPath(namespace));
   const kube = createWorkloadClient(admin, namespace);
@@ -216,7 +194,7 @@ test('a deleted custom resource is recreated, and its operator brings the worklo
 test('without the grant, a user runs the command, and the plan names the grant', async () => {
   const namespace = 'ungranted';
   await install(namespace, /reader/, { spec: toSpec('256Mi') });
-  const server = await startServer();
+  const server = await startServerForTest(controlPlane);
   await lowerMemory(server, namespace);
 
   const request = await server.waitForRequest(namespace);

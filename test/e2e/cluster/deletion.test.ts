@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { buildManifests } from '../../../src/adapters/kubernetes/manifests.ts';
@@ -23,32 +23,14 @@ import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
 import { resolveGrants } from '../../../src/core/planning/permissions.ts';
 import type { Clusters } from '../../../src/core/platform/ports/cluster.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
-import {
-  type ControlPlane,
-  createKubeClient,
-  createWorkloadClient,
-  type KubeClient,
-  patchTypes,
-  pollUntil,
-  startControlPlane,
-  stopControlPlane,
-} from '../../../tools/k8s/kube.ts';
+import { createWorkloadClient, patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { applyManifests, isRbacEffective } from '../../../tools/k8s/rbac.ts';
 import { healthyDeployment } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, createAppNamespace } from '../../support/cluster/helpers.ts';
-import { startClusterServer } from '../../support/cluster/server.ts';
+import { startServerForTest, useControlPlane } from '../../support/cluster/server.ts';
 import { answerWith, buildFinding, buildStep, scriptAgent } from '../../support/llm/agent-script.ts';
-import { startScriptedServer } from '../../support/llm/scripted-server.ts';
 
-let controlPlane: ControlPlane;
-let admin: KubeClient;
-beforeAll(async () => {
-  controlPlane = await startControlPlane({ nodes: 2 });
-  admin = createKubeClient(controlPlane.kubeconfigs.admin);
-});
-afterAll(async () => {
-  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
-});
+const { controlPlane, admin } = useControlPlane({ nodes: 2 });
 
 const rbac = 'rbac.authorization.k8s.io';
 const apis = {
@@ -102,7 +84,8 @@ describe("a model's deletion", () => {
     const grants = resolveGrants([`${kind}=${namespace}`]);
     await applyManifests(admin, buildManifests(grants));
     await wait('the grant', () => isRbacEffective(admin, grants));
-    const model = await startScriptedServer(
+    const server = await startServerForTest(
+      controlPlane,
       scriptAgent([], (input) => {
         const observations = input.observations.filter(({ type }) => type === 'cluster');
         const finding = {
@@ -112,16 +95,8 @@ describe("a model's deletion", () => {
         };
         return answerWith(buildFinding({ observations }, finding, observations[0]?.text.slice(0, 30)));
       }),
+      { recovery: { alertResolveSeconds: 60 } },
     );
-    const config = {
-      recovery: { alertResolveSeconds: 60 },
-      workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } },
-    };
-    const server = await startClusterServer(controlPlane, { env: model.env, config });
-    onTestFinished(async () => {
-      await server.kill('SIGTERM');
-      await model.close();
-    });
     const payload = buildAlertPayload(namespace, 'cart');
     const labels = { alertname: 'HighErrorRate', cluster: 'prod', namespace, service: 'cart', severity: 'warning' };
     const alert = { ...payload, alerts: payload.alerts.map((item) => ({ ...item, labels })) };

@@ -1,8 +1,8 @@
 // Calls each Kubernetes tool of the model against a real API server. The reader has been granted everything by mistake,
 // including Secrets, so only Mendgate's own checks hold the walls.
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
-import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { Project } from '../../../src/contracts/tenancy/project.ts';
@@ -12,16 +12,9 @@ import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
-import {
-  type ControlPlane,
-  createKubeClient,
-  type KubeClient,
-  patchTypes,
-  pollUntil,
-  startControlPlane,
-  stopControlPlane,
-} from '../../../tools/k8s/kube.ts';
+import { patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { activity } from '../../support/builders/databases.ts';
+import { openReader, useControlPlane } from '../../support/cluster/server.ts';
 import { openReads } from '../../support/llm/reads-fixture.ts';
 
 /** A plain word, which masking would not recognize. Its Base64 form is what the API server returns. */
@@ -32,8 +25,7 @@ const foreign = 'salary';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 const patience = { timeoutMs: 90_000 };
 
-let controlPlane: ControlPlane;
-let admin: KubeClient;
+const { controlPlane, admin } = useControlPlane({ nodes: 1 });
 let reader: Cluster;
 const store = createSqliteStore(openDatabase(':memory:'));
 const now = () => new Date().toISOString();
@@ -132,11 +124,7 @@ async function grantEverything(): Promise<void> {
 }
 
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ nodes: 1 });
-  admin = createKubeClient(controlPlane.kubeconfigs.admin);
-  const path = controlPlane.kubeconfigs.mendgate;
-  const clusters = createKubernetesClusters([{ kind: 'kubeconfig', id: 'prod', path, reader: 'reader' }]);
-  reader = { ...(await clusters.open('prod', 'reader')), getRedactionKey: async () => 'key' };
+  reader = await openReader(controlPlane);
   await Promise.all([
     defineKind('Queue', 'Namespaced'),
     defineKind('PushSecret', 'Namespaced'),
@@ -168,9 +156,6 @@ beforeAll(async () => {
     const change = { data: { mode: `new-${name}` } };
     await admin('PATCH', `/api/v1/namespaces/${namespace}/configmaps/${name}`, change, { type: patchTypes.strategic });
   }
-});
-afterAll(async () => {
-  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
 });
 
 function open(ownership?: Ownership, options: Partial<Parameters<typeof openReads>[0]> = {}) {

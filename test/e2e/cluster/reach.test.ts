@@ -1,17 +1,9 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { ProposedStep } from '../../../src/contracts/llm/investigation.ts';
-import {
-  type ControlPlane,
-  createKubeClient,
-  createWorkloadClient,
-  type KubeClient,
-  patchTypes,
-  startControlPlane,
-  stopControlPlane,
-} from '../../../tools/k8s/kube.ts';
+import { createWorkloadClient, patchTypes } from '../../../tools/k8s/kube.ts';
 import { faults, healthyDeployment } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, createAppNamespace, deployWithFault } from '../../support/cluster/helpers.ts';
-import { startClusterServer } from '../../support/cluster/server.ts';
+import { startServerForTest, useControlPlane } from '../../support/cluster/server.ts';
 import {
   type AgentInput,
   answerWith,
@@ -22,30 +14,8 @@ import {
   patchStep,
   scriptAgent,
 } from '../../support/llm/agent-script.ts';
-import { type Script, startScriptedServer } from '../../support/llm/scripted-server.ts';
 
-let controlPlane: ControlPlane;
-let admin: KubeClient;
-beforeAll(async () => {
-  controlPlane = await startControlPlane({ nodes: 2 });
-  admin = createKubeClient(controlPlane.kubeconfigs.admin);
-});
-afterAll(async () => {
-  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
-});
-
-async function startServer(script?: Script) {
-  const model = script && (await startScriptedServer(script));
-  const server = await startClusterServer(controlPlane, {
-    ...(model && { env: model.env }),
-    config: { workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } } },
-  });
-  onTestFinished(async () => {
-    await server.kill('SIGTERM');
-    await model?.close();
-  });
-  return server;
-}
+const { controlPlane, admin } = useControlPlane({ nodes: 2 });
 
 /** Answers with a plan for `cart`, and quotes the first evidence from the cluster. */
 function recommend(input: AgentInput, namespace: string, plan: ProposedStep[]) {
@@ -76,7 +46,7 @@ async function breakReleaseBehindWebhook(namespace: string): Promise<void> {
 
 test('without a model, the error of a dry run leads to the webhook that refuses the fix', async () => {
   await breakReleaseBehindWebhook('rules');
-  const server = await startServer();
+  const server = await startServerForTest(controlPlane);
   await server.sendAlert(buildAlertPayload('rules', 'cart'));
 
   const { status, diagnosis } = await server.waitForEnd('rules');
@@ -93,7 +63,8 @@ test('a model that gets the error of a dry run plans for the webhook and the rel
   const namespace = 'model';
   await breakReleaseBehindWebhook(namespace);
   const path = `webhooks[${namespace}.example.com].failurePolicy`;
-  const server = await startServer(
+  const server = await startServerForTest(
+    controlPlane,
     scriptAgent([], (input) => {
       const isBlocked = input.observations.some(({ text }) => text.includes('failed calling webhook'));
       const unblock = patchStep(`ValidatingWebhookConfiguration/${namespace}`, { path, value: 'Ignore' });
@@ -129,7 +100,10 @@ test('a model can change a workload in another namespace, once the approver conf
   }
   const target = { kind: 'Deployment', namespace: 'reports', name: 'export' };
   const stop = { ...buildStep('workload.scale', 'Deployment/export', { replicas: 1 }), target };
-  const server = await startServer(scriptAgent([], (input) => recommend(input, 'shop', [stop])));
+  const server = await startServerForTest(
+    controlPlane,
+    scriptAgent([], (input) => recommend(input, 'shop', [stop])),
+  );
   await server.sendAlert(buildAlertPayload('shop', 'cart'));
 
   const request = await server.waitForRequest('shop');

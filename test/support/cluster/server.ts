@@ -1,12 +1,46 @@
 // A Mendgate server on a real control plane, and what its users do.
-import { vi } from 'vitest';
+
+import { afterAll, beforeAll, onTestFinished, vi } from 'vitest';
+import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
-import { type ControlPlane, pollUntil } from '../../../tools/k8s/kube.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import {
+  type ControlPlane,
+  type ControlPlaneOptions,
+  createKubeClient,
+  type KubeClient,
+  pollUntil,
+  startControlPlane,
+  stopControlPlane,
+} from '../../../tools/k8s/kube.ts';
+import { type Script, startScriptedServer } from '../llm/scripted-server.ts';
 import { writeFastConfig } from '../process/fast-config.ts';
 import { createDataPath, type ServerProcess, startServerProcess } from '../process/server-process.ts';
 import { simulatorAnnotationPrefix } from './faults.ts';
+
+/** Runs a control plane for the tests of a file. The returned values can be used in its tests and in later hooks. */
+export function useControlPlane(options: ControlPlaneOptions) {
+  const controlPlane = {} as ControlPlane;
+  let client: KubeClient;
+  beforeAll(async () => {
+    Object.assign(controlPlane, await startControlPlane(options));
+    client = createKubeClient(controlPlane.kubeconfigs.admin);
+  });
+  afterAll(async () => {
+    if (controlPlane.dir) await stopControlPlane(controlPlane);
+  });
+  const admin: KubeClient = (...args) => client(...args);
+  return { controlPlane, admin };
+}
+
+/** Opens a control plane with Mendgate's reader identity, as the cluster `prod`. */
+export async function openReader({ kubeconfigs }: ControlPlane): Promise<Cluster> {
+  const path = kubeconfigs.mendgate;
+  const clusters = createKubernetesClusters([{ kind: 'kubeconfig', id: 'prod', path, reader: 'reader' }]);
+  return { ...(await clusters.open('prod', 'reader')), getRedactionKey: async () => 'key' };
+}
 
 interface Options {
   /** Such as the `env` of a scripted model. */
@@ -25,6 +59,18 @@ export async function startClusterServer({ kubeconfigs }: ControlPlane, { env = 
     ...['--default-config', writeFastConfig({ ...config, diagnosis })],
   ]).finally(() => vi.unstubAllEnvs());
   return withUserActions(server);
+}
+
+/** Starts a server that ends with the current test, and on which one user can approve any plan. A script is its model. */
+export async function startServerForTest(controlPlane: ControlPlane, script?: Script, config?: Options['config']) {
+  const model = script && (await startScriptedServer(script));
+  onTestFinished(() => model?.close());
+  const server = await startClusterServer(controlPlane, {
+    ...(model && { env: model.env }),
+    config: { workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } }, ...config },
+  });
+  onTestFinished(async () => void (await server.kill('SIGTERM')));
+  return server;
 }
 
 /** Adds to a server what its users wait for and do. */
