@@ -7,7 +7,7 @@ import { collectClusterState } from '../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../src/core/diagnosis/diagnose.ts';
 import { attachHistory, createRefresh } from '../src/core/evidence/history/evidence.ts';
 import { recordCluster } from '../src/core/evidence/history/record-cluster.ts';
-import { builtInTypes } from '../src/core/evidence/history/recorded-types.ts';
+import { alwaysRecordedTypes } from '../src/core/evidence/history/recorded-types.ts';
 import type { Store } from '../src/core/platform/ports/storage.ts';
 import { keys } from '../src/core/platform/store/keys.ts';
 import { loadItem } from '../src/core/platform/store/read.ts';
@@ -96,7 +96,7 @@ const measure = (largeCluster: ControlPlane, smallCluster: ControlPlane): Promis
   );
 
 async function measurePairs(large: History, small: History, kubeconfig: string): Promise<Samples> {
-  const paths = builtInTypes.map((type) => getCollectionPath(type, undefined));
+  const paths = alwaysRecordedTypes.map((type) => getCollectionPath(type, undefined));
   const samples: Samples = {
     firstReadMs: await time(large.record),
     rawMs: [],

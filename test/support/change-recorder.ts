@@ -39,7 +39,7 @@ export function createRecorder(namespaces?: string[]) {
     list: async (kind, namespace) => select(kind, namespace),
     get: async ({ kind, namespace, name }) => select(kind, namespace, name)[0],
     logs: async () => undefined,
-    async listObjects({ kind }, query) {
+    async listByType({ kind }, query) {
       requests.push({ kind, ...query });
       const code = state.failing.get(kind) ?? state.failing.get('*');
       if (code !== undefined) throw new MendgateError(code, `list ${kind} failed`, '');

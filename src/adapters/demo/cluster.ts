@@ -51,7 +51,7 @@ export function createDemoClient(deps: DemoDependencies, identity: ClusterIdenti
     },
     // The cluster has a change history from the first scenario that needs one.
     ...(deps.store.clusterState().hasConfigMaps() && {
-      async listObjects(type, { namespace, name }) {
+      async listByType(type, { namespace, name }) {
         const kind = recordedKinds.find(
           (simulated) => simulated === type.kind && kinds[simulated].group === type.group,
         );

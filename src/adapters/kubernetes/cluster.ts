@@ -3,15 +3,21 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { getKindGroup, isKnownKind, nameKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
-import { formatObjectRef, KubeObject, type ObjectRef, rbacGroup } from '../../contracts/kubernetes/core.ts';
+import { getKindGroup, isKnownKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import {
+  formatApiVersion,
+  formatObjectRef,
+  KubeObject,
+  type ObjectRef,
+  rbacGroup,
+} from '../../contracts/kubernetes/core.ts';
 import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { listReadableResources } from './access-review.ts';
 import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
 import { createTypeFinder, findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
-import { listAll, listCollection, parseResponse } from './list.ts';
+import { type Collection, listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
 import { readOwnNamespace } from './own-namespace.ts';
 import type { HttpResponse } from './request.ts';
@@ -34,22 +40,22 @@ export function createKubernetesCluster(
   const findType = createTypeFinder(transport, caller);
   const findPath = async (ref: ObjectRef) => getObjectPath(await findType(ref.kind), ref);
 
-  /** Lists the objects of a type, or the one with `name`. */
+  /** Lists the objects of a type, or the one with `name`. They are returned with `type.kind` as their kind. */
   function listType(
     type: ResourceType,
-    query: { namespace?: string | undefined; name?: string },
+    query: Pick<Collection, 'namespace' | 'name' | 'metadataOnly'>,
     options: ListOptions,
   ) {
-    const collection = { apiVersion: formatApiVersion(type), kind: nameKind(type), namespace: undefined, ...query };
     const path = getCollectionPath(type, query.namespace);
-    return listCollection(transport, caller, limits, { ...collection, path }, options);
+    const collection = { apiVersion: formatApiVersion(type), kind: type.kind, path, ...query };
+    return listCollection(transport, caller, limits, collection, options);
   }
 
   const get = async (ref: ObjectRef): Promise<KubeObject | undefined> => {
     const { kind, namespace, name } = ref;
     // The reader may list roles and their bindings, but not get them.
     if (getKindGroup(kind) === rbacGroup)
-      return (await listType(await findType(kind), { namespace, name }, {})).find(
+      return (await listType({ ...(await findType(kind)), kind }, { namespace, name }, {})).find(
         (item) => item.metadata.name === name,
       );
     const response = await transport.read({ method: 'GET', path: await findPath(ref), maxBytes: maxObjectBytes });
@@ -75,16 +81,11 @@ export function createKubernetesCluster(
     list: async (kind, namespace, options = {}) =>
       isKnownKind(kind)
         ? listAll(transport, caller, limits, kind, namespace, options)
-        : listType(await findType(kind), { namespace }, options),
+        : listType({ ...(await findType(kind)), kind }, { namespace }, options),
     getOwnNamespace: () => readOwnNamespace(connection),
     listCustomResources: (...args) => listCustomResources(transport, caller, limits, ...args),
-    listObjects(type, { namespace, ...query }) {
-      const { kind } = type;
-      const apiVersion = formatApiVersion(type);
-      const path = getCollectionPath(type, namespace);
-      const options = { omitManagedFields: query.metadataOnly === true };
-      return listCollection(transport, caller, limits, { apiVersion, kind, namespace, path, ...query }, options);
-    },
+    listByType: (type, { namespace, ...query }) =>
+      listType(type, { namespace, ...query }, { omitManagedFields: query.metadataOnly === true }),
     listResourceTypes: (onUnreadable) => listResourceTypes(transport, caller, onUnreadable),
     listReadableResources: (namespace) => listReadableResources(transport, caller, namespace),
     findResourceTypes: (names) => findResourceTypes(transport, caller, names),
@@ -181,8 +182,6 @@ export function createKubernetesCluster(
     return object;
   }
 }
-
-const formatApiVersion = ({ group, version }: ResourceType): string => (group === '' ? version : `${group}/${version}`);
 
 const parseObject = (response: HttpResponse, ref: ObjectRef): KubeObject => ({
   ...parseResponse(KubeObject, response, formatObjectRef(ref)),

@@ -43,10 +43,10 @@ export function withReadDeadline(
     }
   }
 
-  const { listObjects, listResourceTypes, listReadableResources, findResourceTypes } = cluster;
+  const { listByType, listResourceTypes, listReadableResources, findResourceTypes } = cluster;
   return {
     ...cluster,
-    ...(listObjects && { listObjects: (...args) => guardRead(() => listObjects(...args)) }),
+    ...(listByType && { listByType: (...args) => guardRead(() => listByType(...args)) }),
     ...(listResourceTypes && { listResourceTypes: (...args) => guardRead(() => listResourceTypes(...args)) }),
     ...(listReadableResources && {
       listReadableResources: (...args) => guardRead(() => listReadableResources(...args)),

@@ -1,3 +1,4 @@
+import { getApiGroup } from '../../contracts/kubernetes/any-kind.ts';
 import { getApiVersion, type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import { alternateVersions } from './api-versions.ts';
 
@@ -18,11 +19,8 @@ export const findKind = (apiVersion: unknown, kind: unknown): Kind | undefined =
 /** Returns the kind if it is supported but its version is not, such as a Deployment in `apps/v3`. */
 export const findKindWithUnsupportedVersion = (apiVersion: unknown, kind: unknown): Kind | undefined =>
   findKind(apiVersion, kind) === undefined && typeof apiVersion === 'string'
-    ? allKinds.find(
-        (candidate) => candidate === kind && getApiGroup(getApiVersion(candidate)) === getApiGroup(apiVersion),
-      )
+    ? allKinds.find((candidate) => candidate === kind && kinds[candidate].group === getApiGroup(apiVersion))
     : undefined;
-const getApiGroup = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '');
 
 /** The metrics API also uses `pods` and `nodes`, so its kinds need different file names. */
 const getPlural = (kind: Kind): string =>

@@ -1,9 +1,22 @@
 // Converts between the one name that Mendgate has for each kind, and the kind and group that the API server has.
 
-import { type AnyKind, formatGroup, type Kind, type KubeObject, kinds, parseGroup } from './core.ts';
+import { type AnyKind, formatGroup, Kind, type KubeObject, kinds, parseGroup } from './core.ts';
 
 /** Whether a kind is in the table of {@link kinds}, so that Mendgate knows its schema. */
 export const isKnownKind = (kind: string): kind is Kind => Object.hasOwn(kinds, kind);
+
+/** Whether the Kubernetes project does not define an API group. It does define that of the Gateway API. */
+export const isCustomGroup = (group: string): boolean => group.includes('.') && !group.endsWith('.k8s.io');
+
+/** Whether a kind is known and is not in a custom group. An Argo Rollout is known, but is analyzed from its pods. */
+export const isKnownBuiltInKind = (kind: string): kind is Exclude<Kind, 'Rollout'> =>
+  isKnownKind(kind) && !isCustomGroup(kinds[kind].group);
+
+/** The known kinds with their API paths. */
+export const knownTypes = Kind.options.map((kind) => ({ kind, ...kinds[kind] }));
+
+/** Returns the API group of an `apiVersion`. That of the core group is empty. */
+export const getApiGroup = (apiVersion: string): string => apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
 
 /** Returns the name of a kind in an API group, such as `Deployment` or `Certificate.cert-manager.io`. */
 export const nameKind = ({ kind, group }: { kind: string; group: string }): AnyKind =>
@@ -11,7 +24,7 @@ export const nameKind = ({ kind, group }: { kind: string; group: string }): AnyK
 
 /** Returns the name of the kind of a manifest or an owner reference. */
 export const nameKindOf = ({ apiVersion, kind }: { apiVersion: string; kind: string }): AnyKind =>
-  nameKind({ kind: getShortKind(kind), group: apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/'))) });
+  nameKind({ kind: getShortKind(kind), group: getApiGroup(apiVersion) });
 
 /** Returns a kind without its group, as manifests, events and owner references have it. */
 export const getShortKind = (kind: string): string => kind.split('.', 1)[0] ?? kind;

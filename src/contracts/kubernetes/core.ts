@@ -335,7 +335,8 @@ export const LabelSelector = z.looseObject({
 export type LabelSelector = z.infer<typeof LabelSelector>;
 
 /** Returns the `apiVersion` of a kind, such as `apps/v1`. */
-export function getApiVersion(kind: Kind): string {
-  const { group, version } = kinds[kind];
-  return group === '' ? version : `${group}/${version}`;
-}
+export const getApiVersion = (kind: Kind): string => formatApiVersion(kinds[kind]);
+
+/** Joins an API group and a version. That of the core group stands alone. */
+export const formatApiVersion = ({ group, version }: { group: string; version: string }): string =>
+  group === '' ? version : `${group}/${version}`;

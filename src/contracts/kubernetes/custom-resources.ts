@@ -1,4 +1,5 @@
-import { KubeObject, kinds } from './core.ts';
+import { getApiGroup, isCustomGroup, isKnownKind } from './any-kind.ts';
+import { KubeObject } from './core.ts';
 
 /**
  * The custom resources that are listed in a live cluster, as plurals by API group. RBAC cannot grant all custom
@@ -26,9 +27,8 @@ export const customResources: Readonly<Record<string, readonly string[]>> = {
 export const isCustomResourceType = (apiVersion: unknown, kind: unknown): boolean =>
   typeof apiVersion === 'string' &&
   typeof kind === 'string' &&
-  apiVersion.includes('.') &&
-  !apiVersion.includes('.k8s.io/') &&
-  !Object.hasOwn(kinds, kind);
+  isCustomGroup(getApiGroup(apiVersion)) &&
+  !isKnownKind(kind);
 
 const specFields =
   /^(?:name|kind|secretName|suspend|paused|template|spec|target|destination|limits|cpu|memory|\w{1,40}Ref)$/;

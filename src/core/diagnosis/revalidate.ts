@@ -1,12 +1,13 @@
 import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { describeGap, isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
+import { isKnownBuiltInKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { OtherKind } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
-import { isBuiltInKind, isLongRunning } from '../evidence/cluster/workloads/kinds.ts';
+import { isLongRunning } from '../evidence/cluster/workloads/kinds.ts';
 import { findOrphanedWorkloads } from '../evidence/cluster/workloads/orphaned-workloads.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { listMissingServices } from '../evidence/graph/inferred-edges.ts';
@@ -121,7 +122,7 @@ export function listPreconditionQueries(precondition: Precondition, cluster: Clu
 export function findSubject(cluster: ClusterState, target: Target, cause?: Cause): ReturnType<ClusterState['get']> {
   const { kind, namespace, name } = target;
   const getCustom = cause?.kinds.length === 0 ? getCustomResource : getCustomWorkload;
-  const listed = isBuiltInKind(kind) ? kind : OtherKind.safeParse(kind).data;
+  const listed = isKnownBuiltInKind(kind) ? kind : OtherKind.safeParse(kind).data;
   const lookup = listed ? cluster.get({ kind: listed, namespace, name }) : getCustom(cluster, target);
   if (lookup.is !== 'absent') return lookup;
   const missing =

@@ -1,8 +1,8 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { citeObject, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
+import { isKnownBuiltInKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { selectsWorkload } from '../evidence/cluster/network/services.ts';
-import { isBuiltInKind } from '../evidence/cluster/workloads/kinds.ts';
 import { parsePods, parseServices } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { CandidateReport } from './analyze-candidate.ts';
@@ -42,7 +42,7 @@ export function createScopeFilter(
   if (requested === undefined) {
     const nodes = namespace === undefined ? undefined : findHostingNodes(cluster, namespace);
     const has = (object: ObjectIdentity) => {
-      if (!isBuiltInKind(object.kind)) return namespace === undefined || object.namespace === namespace;
+      if (!isKnownBuiltInKind(object.kind)) return namespace === undefined || object.namespace === namespace;
       return nodes === undefined || object.kind !== 'Node' || nodes.has(object.name);
     };
     return { has, hasGap: () => true, missing: [] };

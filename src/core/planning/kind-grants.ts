@@ -4,6 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
+import { knownTypes } from '../../contracts/kubernetes/any-kind.ts';
 import { kinds, parseGroup } from '../../contracts/kubernetes/core.ts';
 import { listKindsDeletedWith } from '../../contracts/kubernetes/dependents.ts';
 import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
@@ -11,7 +12,6 @@ import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
 const matchAny = (types: readonly { group: string; plural: string }[]): string =>
   `^(${types.map((type) => formatGrantName(type).replaceAll('.', '[.]')).join('|')})$`;
 
-const builtInTypes = Object.values(kinds);
 const { Deployment, StatefulSet, DaemonSet, Rollout, CronJob, Job } = kinds;
 const credentials = {
   pattern: '^secrets[.]core$|[.](rbac[.]authorization|authentication)[.]k8s[.]io$',
@@ -48,7 +48,7 @@ export const kindGrantRules = {
   namePattern: '^[a-z][a-z0-9-]{0,62}([.][a-z0-9][a-z0-9-]{0,62}){1,8}$',
   /** These can be named without their API group, unless an action group has the same name. */
   corePlurals: [
-    ...builtInTypes.filter(({ group }) => group === '').map(({ plural }) => plural),
+    ...knownTypes.filter(({ group }) => group === '').map(({ plural }) => plural),
     ...['endpoints', 'replicationcontrollers', 'secrets'],
   ],
   /** The dry run tests the pod template of these kinds by creating a Pod. */
@@ -59,7 +59,7 @@ export const kindGrantRules = {
     refusals: [
       credentials,
       {
-        pattern: matchAny(builtInTypes.filter(({ namespaced }) => !namespaced)),
+        pattern: matchAny(knownTypes.filter(({ namespaced }) => !namespaced)),
         reason: 'is cluster-scoped, and a kind is granted only in namespaces',
       },
       { pattern: protectedPattern, reason: 'decides who has access or what is admitted, so Mendgate never writes it' },

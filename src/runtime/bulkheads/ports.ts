@@ -53,7 +53,7 @@ const clusterMethods: MethodKinds<Cluster> = {
   list: 'read',
   get: 'read',
   listCustomResources: 'read',
-  listObjects: 'read',
+  listByType: 'read',
   listResourceTypes: 'read',
   listReadableResources: 'read',
   findResourceTypes: 'read',

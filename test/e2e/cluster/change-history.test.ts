@@ -257,7 +257,7 @@ test('a custom resource is recorded once the reader may list it, without any set
   await kube.create(`${rbac}/clusterroles`, { metadata, rules });
   const [roleRef, subjects] = [{ kind: 'ClusterRole', ...metadata }, [{ kind: 'Group', name: 'mendgate:readers' }]];
   await kube.create(`${rbac}/clusterrolebindings`, { metadata, roleRef, subjects });
-  await pollUntil('the permission', async () => reader.listObjects?.(type, {}), { timeoutMs: 60_000 });
+  await pollUntil('the permission', async () => reader.listByType?.(type, {}), { timeoutMs: 60_000 });
   await record();
   await patch(`${widgets}/a`, 'admin', { spec: { size: 2 } }, patchTypes.merge);
   await record();

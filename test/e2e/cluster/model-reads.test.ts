@@ -119,7 +119,7 @@ async function grantEverything(): Promise<void> {
   ];
   await create(`${rbac}/clusterrolebindings`, { metadata: { name: 'mistake' }, roleRef, subjects });
   const secrets = { kind: 'Secret', group: '', version: 'v1', plural: 'secrets', namespaced: true };
-  const isGranted = () => reader.listObjects?.(secrets, { metadataOnly: true }).then(Boolean, () => false);
+  const isGranted = () => reader.listByType?.(secrets, { metadataOnly: true }).then(Boolean, () => false);
   await pollUntil('the grant', async () => isGranted(), patience);
 }
 

@@ -50,7 +50,7 @@ test('each cluster and Region gets its own invocation, so one that hangs delays 
   for (const name of ['AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) vi.stubEnv(name, 'test');
   const { ports, client } = createRecorder();
   const ids = Array.from({ length: 50 }, (_, index) => `c${index}`);
-  const hanging = { ...client, listObjects: () => new Promise<never>(() => {}) };
+  const hanging = { ...client, listByType: () => new Promise<never>(() => {}) };
   const targets = {
     ...ports,
     inventory: { ...ports.inventory, clusters: ids.map((id) => ({ id })) },

@@ -172,7 +172,7 @@ export function meterPorts(ports: Ports, meter: Meter): Ports {
       async open(...args) {
         request('STS: `AssumeRole`')();
         const client = await ports.clusters.open(...args);
-        const methods = ['list', 'get', 'listObjects', 'logs', 'patch', 'create', 'delete', 'evict'] as const;
+        const methods = ['list', 'get', 'listByType', 'logs', 'patch', 'create', 'delete', 'evict'] as const;
         return {
           ...intercept(client, () => spend(busySeconds.clusterRequest), methods),
           ...(client.signals && {

@@ -106,7 +106,7 @@ export async function planEdit(
   const cluster = {
     list,
     findGitOpsObjects: find,
-    listObjects: ({ kind }: { kind: string }) => list(kind),
+    listByType: ({ kind }: { kind: string }) => list(kind),
     get: async ({ kind, name }: { kind: string; name: string }) => (await find(kind, name))[0],
   };
   const connection = { id: 'a', tenant: 'a', provider: 'github', url, connectedAt: '2026-01-01T00:00:00.000Z' };

@@ -37,7 +37,7 @@ function extend(client: Cluster, { objects = [], edit, logs = {}, isDemo = true 
     },
     logs: async (request) => logs[request.pod.split('-')[0] ?? ''] ?? client.logs(request),
     findResourceTypes: async (names) => (names[0]?.startsWith('targetgroupbindings.') ? [bindings] : []),
-    listObjects: async ({ kind }) => select(kind),
+    listByType: async ({ kind }) => select(kind),
   };
 }
 

@@ -6,6 +6,7 @@ import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
+import { isDeletingPvcs } from '../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { type Omission, omit } from './support.ts';
@@ -46,7 +47,7 @@ export function planReplacement(before: KubeObject, after: KubeObject): Replacem
   const problem = `${field} of ${formatResource(toTarget(before))} cannot be changed in place`;
   if (before.kind === 'Node') return omit(`${problem}: replace the machine`);
   if (findResourceManager(before)?.reverts) return omit(`${problem}: change it at the source, and replace the object`);
-  if (asRecord(asRecord(before.spec).persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
+  if (isDeletingPvcs(before.spec, 'whenDeleted'))
     return omit(`${problem}, and its PVCs would be deleted with it: retain them, and replace the object`);
   return { isReplacement: true, byUser: { reason: `${field} can be changed only by replacing the object` } };
 }

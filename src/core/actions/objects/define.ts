@@ -1,9 +1,8 @@
 import * as z from 'zod';
-import { nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
+import { isKnownBuiltInKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { isBuiltInKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { createListParser } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
@@ -77,7 +76,9 @@ export function readEditableTarget<T extends KubeObject>(
   if ('refused' in found) return found;
   const [object] = createListParser(schema)([found.object]).valid;
   if (object === undefined) return { refused: `${label} is malformed` };
-  const owner = object.metadata.ownerReferences?.find(({ kind, controller }) => controller && !isBuiltInKind(kind));
+  const owner = object.metadata.ownerReferences?.find(
+    ({ kind, controller }) => controller && !isKnownBuiltInKind(kind),
+  );
   if (owner === undefined || target.kind === 'Node') return { object };
   const ownerKind = nameKindOf({ apiVersion: String(owner.apiVersion), kind: owner.kind });
   return { refused: `${label} is controlled by ${ownerKind} ${owner.name}: make the change there` };

@@ -9,8 +9,8 @@ import { findAccessProtection } from '../../../contracts/kubernetes/protection.t
 import { deleteActionId } from '../../../contracts/remediation/sequence.ts';
 import { getManifest } from '../../evidence/changes/desired-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
+import { isDeletingPvcs } from '../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { asRecord } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Action } from '../action.ts';
 import { findTarget, listKnown } from '../edit.ts';
@@ -56,7 +56,7 @@ const losses: Readonly<Partial<Record<AnyKind, string>>> = {
 };
 
 /** The API groups whose objects are nothing more than their manifests. An operator can keep anything behind one. */
-const builtInGroups = [
+const manifestOnlyGroups = [
   ...['', 'apps', 'batch', 'autoscaling', 'policy'],
   ...['networking.k8s.io', 'discovery.k8s.io', 'coordination.k8s.io'],
 ];
@@ -94,12 +94,11 @@ function describeSideEffect(object: KubeObject, dependents: readonly Dependent[]
   if (manager?.isGitOps) return `${manager.name} creates the object again unless it is first removed from Git`;
   const finalizers = listFinalizers(object).join(', ');
   if (finalizers) return `the finalizers of the object (${finalizers}) can destroy what it stands for`;
-  if (!builtInGroups.includes(getKindGroup(AnyKind.parse(kind))) && metadata.namespace !== undefined)
+  if (!manifestOnlyGroups.includes(getKindGroup(AnyKind.parse(kind))) && metadata.namespace !== undefined)
     return 'a controller can destroy what an object of this kind stands for';
   if (metadata.namespace === undefined) return 'the whole cluster may depend on the object';
   if (kind === 'ServiceAccount') return 'the tokens of the account stop working, and their Secrets are deleted';
-  if (asRecord(asRecord(spec).persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
-    return 'its PersistentVolumeClaims and their data are deleted with it';
+  if (isDeletingPvcs(spec, 'whenDeleted')) return 'its PersistentVolumeClaims and their data are deleted with it';
   const lost = dependents.find(({ isGenerated }) => !isGenerated)?.object;
   return lost && `it owns ${formatKind(lost.kind)} ${lost.metadata.name}, which an undo would not bring back`;
 }

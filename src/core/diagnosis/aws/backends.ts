@@ -48,7 +48,7 @@ export function createBackendSearch(cluster: InventoryCluster, client: Cluster, 
     read('bindings', async () => {
       const types = (await client.findResourceTypes?.(bindingTypes)) ?? [];
       const queries = namespaces.map((namespace) => (namespace === undefined ? {} : { namespace }));
-      return Promise.all(types.flatMap((type) => queries.map((query) => client.listObjects?.(type, query) ?? [])));
+      return Promise.all(types.flatMap((type) => queries.map((query) => client.listByType?.(type, query) ?? [])));
     });
   const listInstances = async () =>
     (await list('Node')).flatMap(({ spec }) => parseProviderId(asRecord(spec).providerID) ?? []);

@@ -1,6 +1,6 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isKnownBuiltInKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { Kind } from '../../../contracts/kubernetes/core.ts';
-import { isBuiltInKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { admissionCauses } from './admission/registry.ts';
 import { batchCauses } from './batch/registry.ts';
 import type { Category, Cause } from './cause.ts';
@@ -60,4 +60,4 @@ const byKind = new Map<string, Cause[]>(
 );
 /** Returns the causes that can occur on a kind. Custom workload kinds have those of a ReplicaSet. */
 export const getCausesForKind = (kind: string): readonly Cause[] =>
-  byKind.get(isBuiltInKind(kind) ? kind : 'ReplicaSet') ?? [];
+  byKind.get(isKnownBuiltInKind(kind) ? kind : 'ReplicaSet') ?? [];

@@ -8,6 +8,7 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
+import { isPodAdmissionKind } from '../../evidence/cluster/admission/refused-writes.ts';
 import { listWorkloadSummaries, matchesServiceSelector } from '../../evidence/cluster/network/services.ts';
 import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
 import { matchesLabelSelector } from '../../evidence/cluster/workloads/label-selector.ts';
@@ -22,7 +23,6 @@ import type { ClusterState } from '../../evidence/types.ts';
 import type { Difference } from './differences.ts';
 import { hasWord, toWords } from './field-weight.ts';
 
-const admissionKinds = /^(?:ResourceQuota|LimitRange|Namespace|PriorityClass|\w+WebhookConfiguration)$/;
 const accessKinds = /^(?:Cluster)?Role(?:Binding)?$/;
 
 /** An object of a cluster that changes can affect. */
@@ -98,7 +98,8 @@ export function weighExposure(cluster: ClusterState, difference: Difference, dep
   if (target.kind === 'Namespace' && type === 'created') return 0;
   // Without its limits, a quota rejects nothing.
   if (target.kind === 'ResourceQuota' && type !== 'created' && difference.fields.every(({ after }) => !after)) return 0;
-  if (admissionKinds.test(target.kind)) return isAt('creation') ? 1 : type !== 'deleted' && isAt('crash') ? 0.1 : 0;
+  if (isPodAdmissionKind(target.kind) || target.kind.endsWith('WebhookConfiguration'))
+    return isAt('creation') ? 1 : type !== 'deleted' && isAt('crash') ? 0.1 : 0;
   if (accessKinds.test(target.kind) && type !== 'created')
     return /forbidden|\b403\b/.test(errors) ? 1 : target.namespace && spec.serviceAccountName ? 0.3 : 0;
   // A custom resource that does not own the workload, which only the errors can link to the failure.

@@ -1,6 +1,6 @@
 import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
-import { nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
-import { type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { isKnownKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 
 /**
  * A tool or controller that manages an object. `reverts` is true if it undoes drift automatically. Helm does so only on
@@ -32,7 +32,7 @@ export function findResourceManager(object: KubeObject): ResourceManager | undef
   // Some operators reconcile objects without setting `controller: true`. Built-in kinds do not manage workloads.
   const controller =
     references.find((reference) => reference.controller === true) ??
-    references.find((reference) => !Object.hasOwn(kinds, reference.kind));
+    references.find((reference) => !isKnownKind(reference.kind));
   // A StatefulSet can own its PVCs, but never updates them.
   const ownsOnly = object.kind === 'PersistentVolumeClaim' && controller?.kind === 'StatefulSet';
   if (controller !== undefined && !ownsOnly) {

@@ -1,4 +1,5 @@
 // Says whose a database's sessions are, and describes them.
+
 import { formatCount, truncateText } from '../../../contracts/common/text.ts';
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type {
@@ -7,10 +8,10 @@ import type {
   DatabaseRead,
   DatabaseSession,
 } from '../../../contracts/diagnosis/databases.ts';
+import { isKnownBuiltInKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getPodOwner } from '../cluster/nodes/node-pods.ts';
 import { getTopLevelOwner } from '../cluster/scheduling/pending-demand.ts';
-import { isBuiltInKind } from '../cluster/workloads/kinds.ts';
 import { formatObjectRef } from '../finding.ts';
 import { memoizeByLists } from '../state/list-cache.ts';
 import { asRecord, parsePods } from '../state/parse.ts';
@@ -33,7 +34,7 @@ export const findClientWorkload = memoizeByLists((cluster, address: string | und
   // Suspending a CronJob does not end a run.
   const direct = getPodOwner(pod);
   const { kind, ...owner } = direct.kind === 'Job' ? direct : getTopLevelOwner(cluster, pod);
-  const result = isBuiltInKind(kind) ? cluster.get({ kind, ...owner }) : undefined;
+  const result = isKnownBuiltInKind(kind) ? cluster.get({ kind, ...owner }) : undefined;
   return result?.is === 'found' ? result.object : undefined;
 });
 

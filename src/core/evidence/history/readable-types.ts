@@ -65,7 +65,7 @@ async function selectNamespaces(
 ) {
   // The history records the failure of this list as a gap.
   const listed = await client
-    .listObjects({ kind: 'Namespace', ...kinds.Namespace }, { metadataOnly: true })
+    .listByType({ kind: 'Namespace', ...kinds.Namespace }, { metadataOnly: true })
     .catch(() => []);
   const all = [...new Set([...listed.map(({ metadata }) => metadata.name), ...previous.keys()])].filter(Boolean).sort();
   const isGrantedLocally = (kind: string) => !isKnownKind(kind) && !clusterWide.some(({ id }) => id === kind);

@@ -20,7 +20,7 @@ import {
 } from './list-changes.ts';
 import { findReadableTypes, maxOtherTypes } from './readable-types.ts';
 import { assertTimeLeft, type ObjectGroup, type ReadContext, recordObjects } from './record-objects.ts';
-import { builtInTypes, isListedInFull, type RecordedType } from './recorded-types.ts';
+import { alwaysRecordedTypes, isListedInFull, type RecordedType } from './recorded-types.ts';
 import { describeReadError } from './unreadable.ts';
 
 /** The ports that recording needs, besides a client for the cluster. */
@@ -70,7 +70,7 @@ export const isBeingRead = (recording: Recording | undefined, now: Instant): boo
 
 /** Whether the changes of a cluster can be recorded. Those of a snapshot cannot. */
 export const isRecordable = (client: Cluster): boolean =>
-  client.listObjects !== undefined && client.getRedactionKey !== undefined && !client.hasLocalLogs;
+  client.listByType !== undefined && client.getRedactionKey !== undefined && !client.hasLocalLogs;
 
 /**
  * Reads a cluster and stores what has changed since the last read. What cannot be read becomes a gap.
@@ -215,8 +215,11 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
   );
   if (others?.isCut)
     failures.push({ kind: customResourcesLabel, reason: `the reader may list more than ${maxOtherTypes} such kinds` });
-  const lists = [...builtInTypes.map((type) => ({ type, namespaces: undefined })), ...(others?.items ?? [])].flatMap(
-    ({ type, namespaces }) => (namespaces ?? listTargets(type, request)).map((namespace) => ({ type, namespace })),
+  const lists = [
+    ...alwaysRecordedTypes.map((type) => ({ type, namespaces: undefined })),
+    ...(others?.items ?? []),
+  ].flatMap(({ type, namespaces }) =>
+    (namespaces ?? listTargets(type, request)).map((namespace) => ({ type, namespace })),
   );
   const unsettled: ObjectRef[] = [];
   const record = async (group: Omit<ObjectGroup, 'notBefore'>) => {
@@ -247,8 +250,8 @@ async function createContext(
   { since }: Recording,
   startedAt: Instant,
 ): Promise<ReadContext> {
-  const { listObjects, getRedactionKey } = client;
-  if (listObjects === undefined || getRedactionKey === undefined)
+  const { listByType, getRedactionKey } = client;
+  if (listByType === undefined || getRedactionKey === undefined)
     throw new MendgateError('Unsupported', `changes in cluster ${cluster} cannot be recorded`, 'Use a live cluster.');
   const { ignoredAnnotations } = (await settings.read(tenant, 'diagnosis')).value;
   const versions: Stored<ObjectVersions>[][] = await pMap(only ?? [undefined], (namespace) =>
@@ -256,7 +259,7 @@ async function createContext(
   );
   return {
     ...{ store, clock, tenant, cluster, since, startedAt, isForIncident },
-    client: { ...client, listObjects },
+    client: { ...client, listByType },
     redaction: { key: await getRedactionKey(), ignoredAnnotations },
     deadline: addSeconds(startedAt, isForIncident ? budgetSeconds.incident : budgetSeconds.scheduled),
     previous: Map.groupBy(versions.flat(), ({ value }) => value.namespace),
@@ -280,7 +283,7 @@ async function listGroups(
   let objects: KubeObject[];
   try {
     const scope = !target ? {} : type.namespaced ? { namespace: target } : { name: target };
-    objects = await client.listObjects(type, { ...scope, metadataOnly: !isListedInFull(type) });
+    objects = await client.listByType(type, { ...scope, metadataOnly: !isListedInFull(type) });
   } catch (error) {
     // The API is not installed.
     if (error instanceof MendgateError && error.extra.status === 404) return [];

@@ -20,7 +20,7 @@ import { getVersion, hasHealth, isListedInFull, isRecorded, type RecordedType } 
 
 /** One read of a cluster. */
 export interface ReadContext extends HistoryRef, Pick<Ports, 'store' | 'clock'> {
-  client: Required<Pick<Cluster, 'listObjects'>> & Pick<Cluster, 'findGitOpsObjects'>;
+  client: Required<Pick<Cluster, 'listByType'>> & Pick<Cluster, 'findGitOpsObjects'>;
   redaction: RedactionOptions;
   startedAt: Instant;
   deadline: Instant;
@@ -167,7 +167,7 @@ function createFetcher({ client }: ReadContext, { type, namespace, listed }: Obj
   const scope = type.namespaced ? { namespace } : {};
   let all: Promise<Map<string, KubeObject> | undefined> | undefined;
   const listAll = () =>
-    client.listObjects(type, scope).then(
+    client.listByType(type, scope).then(
       (objects) => new Map(objects.map((object) => [object.metadata.name, object])),
       (error: unknown) => {
         if (error instanceof MendgateError && error.code === 'TooLarge') return undefined;
@@ -178,7 +178,7 @@ function createFetcher({ client }: ReadContext, { type, namespace, listed }: Obj
     if (isListedInFull(type)) return object;
     const { name } = object.metadata;
     if (count > Math.max(1, listed.length / 10)) all ??= listAll();
-    return (await all)?.get(name) ?? (await client.listObjects(type, { ...scope, name }))[0];
+    return (await all)?.get(name) ?? (await client.listByType(type, { ...scope, name }))[0];
   };
 }
 

@@ -33,7 +33,11 @@ const recordedKinds: readonly Kind[] = [
 ];
 
 /** The types that are recorded in every cluster. */
-export const builtInTypes: readonly RecordedType[] = recordedKinds.map((kind) => ({ kind, ...kinds[kind], id: kind }));
+export const alwaysRecordedTypes: readonly RecordedType[] = recordedKinds.map((kind) => ({
+  kind,
+  ...kinds[kind],
+  id: kind,
+}));
 
 /** Kubernetes itself writes these kinds without an owner reference, or they are secret or very large. */
 const unrecordedKinds: ReadonlySet<string> = new Set([
@@ -44,7 +48,7 @@ const unrecordedKinds: ReadonlySet<string> = new Set([
   ...Object.entries(gitOpsKinds).map(([kind, { group }]) => nameKind({ kind, group })),
 ]);
 
-/** Selects the types that are recorded besides the {@link builtInTypes}, from those that the reader may list. */
+/** Selects the types that are recorded besides the {@link alwaysRecordedTypes}, from those that the reader may list. */
 export const selectOtherTypes = (readable: readonly ResourceType[]): RecordedType[] =>
   readable
     .map((type) => ({ ...type, id: nameKind(type) }))

@@ -148,7 +148,7 @@ async function openCluster(
  * @param scope - The namespace that is collected, or undefined for the whole cluster.
  */
 function shareLists(client: Cluster, scope: string | undefined): Cluster {
-  const { listObjects } = client;
+  const { listByType } = client;
   const lists = new Map<string, Promise<KubeObject[]>>();
   const toKey = (kind: AnyKind, namespace: string | undefined) => `${kind}/${namespace ?? ''}`;
   function remember(kind: AnyKind, namespace: string | undefined, options?: ListOptions) {
@@ -159,17 +159,17 @@ function shareLists(client: Cluster, scope: string | undefined): Cluster {
   return {
     ...client,
     list: (kind, namespace, options) => lists.get(toKey(kind, namespace)) ?? remember(kind, namespace, options),
-    // If `list` refuses some kinds, it cannot stand in for `listObjects`, which finds no objects of those kinds.
-    ...(listObjects &&
+    // If `list` refuses some kinds, it cannot stand in for `listByType`, which finds no objects of those kinds.
+    ...(listByType &&
       !client.listableKinds && {
-        async listObjects(type, query) {
+        async listByType(type, query) {
           const { namespace, name } = query;
           const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);
           const exceedsScope = type.namespaced && namespace === undefined && scope !== undefined;
-          if (kind === undefined || exceedsScope || name !== undefined) return listObjects(type, query);
+          if (kind === undefined || exceedsScope || name !== undefined) return listByType(type, query);
           // The metadata of a list that is too large may still fit.
           return remember(kind, namespace).catch((error: unknown) => {
-            if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listObjects(type, query);
+            if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listByType(type, query);
             throw error;
           });
         },

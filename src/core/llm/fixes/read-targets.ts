@@ -15,8 +15,8 @@ import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { createScopedReader, type ScopedReader, type ToolContext } from '../investigation/reads/reader.ts';
 import { isInReadScope } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
+import { isExactNameOf, isKubectlNameOf } from '../kind-names.ts';
 import { findWrittenType } from './commands/kubectl.ts';
-import { isTypeOf } from './commands/kubectl-objects.ts';
 import { isReachedInAws, resolveObject, toAwsRef } from './targets.ts';
 
 type NamedObject = ProposedFinding['object'];
@@ -97,7 +97,7 @@ async function readClusterTargets(
   if (objects.length === 0) return subject;
 
   const reader = await open();
-  const own = (await Promise.all(objects.map((object) => findLists(object, reader)))).flat();
+  const own = (await Promise.all(objects.map((object) => findListQueries(object, reader)))).flat();
   const namespaces = [...new Set(own.flatMap(({ namespace }) => namespace ?? []))]
     .filter((namespace) => !isCollected('Pod', namespace))
     .slice(0, maxNamespaces);
@@ -106,18 +106,15 @@ async function readClusterTargets(
   return { ...subject, targetReads: await pMap(queries.values(), read, { concurrency }) };
 }
 
-/** Finds the list that has an object. A kind without its group can stand for several, which `resolveObject` refuses. */
-async function findLists(
+/** Finds the queries that would list an object. A kind without its group can stand for several, which `resolveObject` refuses. */
+async function findListQueries(
   { kind, namespace }: { kind: string; namespace: string | undefined },
   reader: ScopedReader,
 ): Promise<EvidenceQuery[]> {
   if (isKnownKind(kind)) return [{ verb: 'list', kind, namespace: selectNamespace(kind, namespace) }];
   const types = await reader.listTypes().catch(() => []);
   return types
-    .filter(
-      (type) =>
-        [`${type.kind}.${type.group}`, nameKind(type), type.kind].includes(kind) || isTypeOf(kind, nameKind(type)),
-    )
+    .filter((type) => isExactNameOf(kind, nameKind(type)) || isKubectlNameOf(kind, nameKind(type)))
     .map((type) => ({ verb: 'list', kind: nameKind(type), namespace: type.namespaced ? namespace : undefined }));
 }
 

@@ -12,7 +12,7 @@ import {
   type Resource,
 } from '../../../contracts/common/resource.ts';
 import type { ClusterStateRecord, RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import { getKindGroup, getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
+import { getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { serviceNameLabel } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
@@ -37,6 +37,7 @@ import { parseRef } from '../investigation/reads/aws/resources.ts';
 import { findFocus } from '../investigation/reads/focus.ts';
 import { isInReadScope, ownsCluster } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
+import { isExactNameOf } from '../kind-names.ts';
 
 /** An annotation is no source of values for a model, even if `kubectl apply` usually writes it. */
 function toEvidence(record: ClusterStateRecord, added: readonly RecordedQuery[] = []): ClusterState {
@@ -109,16 +110,14 @@ export function resolveObject(
   const wanted = given ?? scope.namespace;
   const found = isKnownKind(kind)
     ? { kind, namespace: selectNamespace(kind, wanted) }
-    : (findOtherKind({ kind, namespace: wanted, name }, targetReads) ?? { kind, namespace: wanted });
+    : (findListWithObject({ kind, namespace: wanted, name }, targetReads) ?? { kind, namespace: wanted });
   return { kind: found.kind, name, ...(found.namespace !== undefined && { namespace: found.namespace }) };
 }
 
-/** Finds the full name of an object's kind, and whether it has a namespace. A kind of several groups must have it in one. */
-function findOtherKind({ kind, namespace, name }: Resource, reads: readonly RecordedQuery[]) {
+/** Finds the list that was read for an object, which has its full kind. Of several such lists, only one may have the object. */
+function findListWithObject({ kind, namespace, name }: Resource, reads: readonly RecordedQuery[]) {
   const lists = reads.flatMap(({ query, result }) =>
-    query.verb === 'list' &&
-    (query.namespace ?? namespace) === namespace &&
-    [query.kind, getShortKind(query.kind), `${query.kind}.${getKindGroup(query.kind)}`].includes(kind)
+    query.verb === 'list' && (query.namespace ?? namespace) === namespace && isExactNameOf(kind, query.kind)
       ? { ...query, hasObject: result.is === 'objects' && result.objects.some((item) => item.metadata.name === name) }
       : [],
   );

@@ -192,7 +192,7 @@ async function openSources(
       render: async (job) => (await openSession()).render(job),
       download: async (url, headers) => (await openSession()).download(url, headers),
       findGitOpsObjects: async (...args) => (await cluster.findGitOpsObjects?.(...args)) ?? [],
-      listObjects: async (...args) => (await cluster.listObjects?.(...args)) ?? [],
+      listByType: async (...args) => (await cluster.listByType?.(...args)) ?? [],
     };
     const findEdit = (suggestions?: Assignment[][]) =>
       searchWithinLimits(ports, tenant, { ...search, ...(suggestions && { suggestions }) }, host);

@@ -117,8 +117,11 @@ export interface Cluster {
     namespace?: string,
     onUnreadable?: (source: string, error: Error) => void,
   ): Promise<KubeObject[]>;
-  /** Like `list`, for the change history: it takes a type that is already looked up, and can fetch one name or only metadata. */
-  listObjects?(
+  /**
+   * Lists the objects at the API path of a type. Unlike `list`, it does not look the kind up or refuse any, and the `kind`
+   * of its objects has no API group. It can fetch one name or only metadata, as the change history needs.
+   */
+  listByType?(
     type: ResourceType,
     query: { namespace?: string; name?: string; metadataOnly?: boolean },
   ): Promise<KubeObject[]>;

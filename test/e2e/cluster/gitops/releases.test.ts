@@ -47,7 +47,7 @@ async function planUndo(healthy: KubeObject[], live: KubeObject[], commits = [so
   const cluster = {
     get: async ({ name }: ObjectRef) => live.find(({ metadata }) => metadata.name === name),
     findGitOpsObjects: async (_kind: string, name: string) => owners.filter(({ metadata }) => metadata.name === name),
-    listObjects: async () => owners,
+    listByType: async () => owners,
   } as unknown as Cluster;
   const ports = { ...server.ports, clusters: { ...server.ports.clusters, open: async () => cluster } };
   const [main, ...others] = healthy.map((item, index) => ({

@@ -27,9 +27,9 @@ async function startCountingServer() {
       isSimulated: false,
       listableKinds: undefined,
       // The scheduled recording of changes lists all namespaces.
-      ...(cluster.listObjects && {
-        listObjects: track(
-          cluster.listObjects,
+      ...(cluster.listByType && {
+        listByType: track(
+          cluster.listByType,
           ({ kind }, { namespace, name }) => !!namespace && !name && `list ${kind}`,
         ),
       }),

@@ -13,7 +13,7 @@ export const targetPorts = {
       'list',
       'get',
       'listCustomResources',
-      'listObjects',
+      'listByType',
       'listResourceTypes',
       'listReadableResources',
       'findResourceTypes',

@@ -4,6 +4,7 @@ import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { isDeletingPvcs } from '../../../evidence/cluster/storage/pvcs.ts';
 import { isBarePod } from '../../../evidence/cluster/workloads/ownership.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
@@ -57,8 +58,7 @@ const scaleDown: SafetyRule = {
       return replicas === 0 ? adviseAgainst(`${message}, and is then unavailable`) : warn(message);
     }),
     ...workloads.flatMap(({ name, before, after }) =>
-      getReplicas(after) < getReplicas(before) &&
-      asRecord(asRecord(after.spec).persistentVolumeClaimRetentionPolicy).whenScaled === 'Delete'
+      getReplicas(after) < getReplicas(before) && isDeletingPvcs(after.spec, 'whenScaled')
         ? confirmDanger(
             `${name} deletes the PVCs of the pods that it removes, so their data is lost for good`,
             toTarget(after),

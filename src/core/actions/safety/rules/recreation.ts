@@ -5,6 +5,7 @@ import { type Deployment, LabelSelector } from '../../../../contracts/kubernetes
 import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
 import { findOtherOwner, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
+import { isDeletingPvcs } from '../../../evidence/cluster/storage/pvcs.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
@@ -19,7 +20,7 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
   const { namespace, name } = metadata;
   const [missing] = listMissing(getAfter, namespace, spec.template);
   if (missing !== undefined) return refuse(`${name} needs ${missing}, which no longer exists`);
-  if (asRecord(spec.persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
+  if (isDeletingPvcs(spec, 'whenDeleted'))
     return refuse(`${name} deletes its PVCs when it is deleted, as a rollback would do: recreate it manually`);
   const firstPod = `${name}-${asRecord(spec.ordinals).start ?? 0}`;
   for (const template of listItems(spec.volumeClaimTemplates)) {

@@ -43,7 +43,7 @@ export const apiMissing = defineCause({
       confidence: view.problems.length > 0 ? 'confirmed' : 'likely',
       evidence: [{ from, message: line }],
       facts: { kind, api },
-      recommendations: isBuiltIn(api)
+      recommendations: isShippedWithKubernetes(api)
         ? [
             {
               id: 'workload.set-image',
@@ -78,7 +78,7 @@ function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogL
 }
 
 /** Whether the API group ships with Kubernetes. A removed built-in version cannot be reinstalled. */
-const isBuiltIn = (api: string): boolean => {
+const isShippedWithKubernetes = (api: string): boolean => {
   const group = api.split('/')[0] ?? '';
   return (
     !group.includes('.') ||

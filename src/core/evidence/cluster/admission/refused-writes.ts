@@ -19,6 +19,11 @@ export const listBlockedWrites = ({ at, refusedWrites = [] }: ClusterState, webh
     (write) => secondsBetween(write.at, at) <= recentSeconds && findFailedWebhook(write.message) === webhook,
   );
 
+const podAdmissionKinds = ['ServiceAccount', 'ResourceQuota', 'LimitRange', 'PriorityClass', 'Namespace'];
+
+/** Whether the API server itself, without a webhook, reads objects of a kind to decide whether it admits a pod. */
+export const isPodAdmissionKind = (kind: string): boolean => podAdmissionKinds.includes(kind);
+
 /** Whether an object can be the reason for an admission error, so that a change to it may remove the error. */
 export function mayCause(object: Resource, { is, name, detail }: AdmissionError): boolean {
   // The labels of a namespace select its webhooks, policies and Pod Security level.

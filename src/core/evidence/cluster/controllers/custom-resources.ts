@@ -1,3 +1,4 @@
+import { isKnownBuiltInKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { isCustomResourceType } from '../../../../contracts/kubernetes/custom-resources.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -10,7 +11,6 @@ import type { ClusterState } from '../../types.ts';
 import { listMissingObjects } from '../admission/missing-objects.ts';
 import { listWorkloadSummaries } from '../network/services.ts';
 import { listPvcReferences } from '../storage/pvcs.ts';
-import { isBuiltInKind } from '../workloads/kinds.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import { type ControllerReport, listControllerReports } from './reports.ts';
 
@@ -101,7 +101,7 @@ export function listRelatedReports(cluster: ClusterState, view: WorkloadView): C
   const { kind, namespace, name, object, problems } = view;
   const pod = problems[0]?.pod;
   const owners = [{ kind, name }, ...(object.metadata.ownerReferences ?? [])]
-    .filter((owner) => !isBuiltInKind(owner.kind))
+    .filter((owner) => !isKnownBuiltInKind(owner.kind))
     .flatMap(
       (owner) => indexCustomResources(cluster, undefined).get(toTargetKey(toTarget({ ...owner, namespace }))) ?? [],
     );

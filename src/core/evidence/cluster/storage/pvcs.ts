@@ -1,6 +1,7 @@
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { type PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { asRecord } from '../../state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../types.ts';
 import { getPodConstraints } from '../scheduling/constraints.ts';
 import { getStorageClassName, listStorageClasses, readPvcs } from './volumes.ts';
@@ -23,6 +24,10 @@ export function listPvcReferences(pod: Pick<Pod, 'spec' | 'metadata'>): PvcRefer
     },
   );
 }
+
+/** Whether the retention policy in the spec of a StatefulSet deletes its PVCs when it is deleted, or scaled down. */
+export const isDeletingPvcs = (spec: unknown, when: 'whenDeleted' | 'whenScaled'): boolean =>
+  asRecord(asRecord(spec).persistentVolumeClaimRetentionPolicy)[when] === 'Delete';
 
 const pvcIndexCache = new WeakMap<readonly KubeObject[], ReadonlyMap<string, PersistentVolumeClaim>>();
 /** Returns the PVCs of a namespace, keyed by name. */

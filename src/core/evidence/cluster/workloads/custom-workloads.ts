@@ -1,10 +1,10 @@
+import { isKnownBuiltInKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { memoizeByLists } from '../../state/list-cache.ts';
 import { parsePods } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
 import { isActivePod } from '../pods/pod-state.ts';
 import { findTrueCondition } from './jobs.ts';
-import { isBuiltInKind } from './kinds.ts';
 import { inferWorkloadSpec, normalizeWorkload } from './normalize.ts';
 import { getController } from './ownership.ts';
 
@@ -24,7 +24,7 @@ export const listCustomRevisionLabels = memoizeByLists(
 );
 
 const hasCustomController = ({ metadata }: KubeObject): boolean =>
-  (metadata.ownerReferences ?? []).some(({ kind, controller }) => controller !== false && !isBuiltInKind(kind));
+  (metadata.ownerReferences ?? []).some(({ kind, controller }) => controller !== false && !isKnownBuiltInKind(kind));
 
 type Owner = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
 
@@ -50,7 +50,7 @@ function inferCustomWorkloads(cluster: ClusterState, namespace: string | undefin
   const replicaSetOwners = new Map(
     (replicaSets.is === 'found' ? replicaSets.objects : []).flatMap((replicaSet) => {
       const owner = getController(replicaSet);
-      return owner === undefined || isBuiltInKind(owner.kind)
+      return owner === undefined || isKnownBuiltInKind(owner.kind)
         ? []
         : [[`${replicaSet.metadata.namespace}/${replicaSet.metadata.name}`, owner]];
     }),
@@ -75,7 +75,7 @@ function inferCustomWorkloads(cluster: ClusterState, namespace: string | undefin
       controller.kind === 'ReplicaSet'
         ? replicaSetOwners.get(`${pod.metadata.namespace}/${controller.name}`)
         : controller;
-    if (owner === undefined || isBuiltInKind(owner.kind)) continue;
+    if (owner === undefined || isKnownBuiltInKind(owner.kind)) continue;
     getOrCreate(owner, pod.metadata.namespace).pods.push(pod);
   }
   for (const replicaSet of replicaSetOwners.size > 0 && replicaSets.is === 'found' ? replicaSets.objects : []) {

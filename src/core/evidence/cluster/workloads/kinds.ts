@@ -1,4 +1,5 @@
-import { type Kind, type KubeObject, kinds } from '../../../../contracts/kubernetes/core.ts';
+import { isKnownBuiltInKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { memoizeByObject } from '../../state/list-cache.ts';
 import { getController } from './ownership.ts';
 
@@ -12,12 +13,9 @@ export const workloadKinds = [
   'Job',
   'Pod',
 ] as const satisfies readonly Kind[];
-/** Whether this is one of the Kubernetes kinds that Mendgate analyzes directly. An Argo Rollout is analyzed from its pods. */
-export const isBuiltInKind = (kind: string): kind is Exclude<Kind, 'Rollout'> =>
-  kind !== 'Rollout' && Object.hasOwn(kinds, kind);
 /** Whether a candidate of this kind runs pods. A custom kind without its API group has been inferred from its pods. */
 export const isWorkloadKind = (kind: string): boolean =>
-  workloadKindSet.has(kind) || (!isBuiltInKind(kind) && !kind.includes('.'));
+  workloadKindSet.has(kind) || (!isKnownBuiltInKind(kind) && !kind.includes('.'));
 const workloadKindSet: ReadonlySet<string> = new Set(workloadKinds);
 /** Workloads whose pods are expected to run indefinitely. */
 export const longRunningKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const satisfies readonly Kind[];
@@ -32,7 +30,7 @@ export const verificationKinds: readonly Kind[] = ['Deployment', 'ReplicaSet', '
 function isTopLevel(object: KubeObject): boolean {
   if (!isWorkloadKind(object.kind) || isLongRunning(object)) return true;
   const owner = getController(object);
-  return owner === undefined || owner.kind === 'Node' || (!isBuiltInKind(owner.kind) && isBatchWorkload(object));
+  return owner === undefined || owner.kind === 'Node' || (!isKnownBuiltInKind(owner.kind) && isBatchWorkload(object));
 }
 
 /** Returns the objects that are not managed by another workload. Cached per list. */

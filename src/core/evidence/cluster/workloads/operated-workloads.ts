@@ -1,12 +1,11 @@
 // The workloads that an operator runs for a custom resource. They follow that resource, so a fix changes it and not them.
 
-import { isKnownKind, nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
+import { isKnownBuiltInKind, isKnownKind, nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { ClusterState } from '../../types.ts';
 import { listWorkloadSummaries } from '../network/services.ts';
 import { listCustomWorkloads } from './custom-workloads.ts';
-import { isBuiltInKind } from './kinds.ts';
 import { getController } from './ownership.ts';
 
 /** Whether an operator makes an object from a custom resource. */
@@ -14,7 +13,7 @@ export function isOperatedBy(object: KubeObject, { kind, namespace, name }: Targ
   const { metadata } = object;
   if (isKnownKind(kind) || (namespace ?? metadata.namespace) !== metadata.namespace) return false;
   // A workload that is inferred from its pods has the name of their owner.
-  const owner = isBuiltInKind(object.kind) ? getController(object) : { ...object, name: metadata.name };
+  const owner = isKnownBuiltInKind(object.kind) ? getController(object) : { ...object, name: metadata.name };
   return owner?.name === name && nameKindOf({ apiVersion: String(owner.apiVersion), kind: owner.kind }) === kind;
 }
 

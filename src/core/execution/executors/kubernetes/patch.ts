@@ -15,6 +15,7 @@ import {
   isPatchApplied,
   passesPatchTests,
 } from '../../../actions/patch.ts';
+import { isPodAdmissionKind } from '../../../evidence/cluster/admission/refused-writes.ts';
 import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isOwner } from '../../../evidence/cluster/workloads/ownership.ts';
 import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
@@ -58,8 +59,6 @@ const podLimitations = [
   'whether the application works with the change: a dry run does not start containers',
   'whether the nodes have capacity: a dry run does not schedule pods',
 ];
-/** Kinds whose objects decide whether a pod is admitted. */
-const admissionKinds = ['ServiceAccount', 'ResourceQuota', 'LimitRange', 'PriorityClass', 'Namespace'];
 
 async function dryRunPatch(stored: PatchStep, context: DryRunContext): Promise<StepDryRun> {
   const writer = await openForDryRun(context);
@@ -82,7 +81,7 @@ async function dryRunPatch(stored: PatchStep, context: DryRunContext): Promise<S
   };
   if (!isKnownKind(step.ref.kind)) return { ...result, limitations: ['what its controller does with the change'] };
   if (!changesPodTemplate(step)) return result;
-  if (earlierSteps.some(({ ref }) => admissionKinds.includes(ref.kind)))
+  if (earlierSteps.some(({ ref }) => isPodAdmissionKind(ref.kind)))
     return {
       ...result,
       limitations: [...podLimitations, 'whether pods are admitted: that depends on an earlier step'],

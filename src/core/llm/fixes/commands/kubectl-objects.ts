@@ -1,10 +1,9 @@
 // Finds the objects that a kubectl command names. Its namespace does not limit a command on a cluster-scoped kind.
 
-import { getKindGroup, getShortKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
-import type { AnyKind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { kinds } from '../../../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { ownsCluster } from '../../investigation/reads/scope.ts';
+import { isKubectlNameOf, parseKubectlType } from '../../kind-names.ts';
 import type { ParsedArguments } from './grammar.ts';
 import type { CommandContext } from './judgment.ts';
 
@@ -18,44 +17,6 @@ export interface NamedObject {
   /** The object, if Mendgate has read it. A typed step can then change it. */
   found: KubeObject | undefined;
 }
-
-/** The built-in kinds that are not collected as evidence. */
-const otherKinds = {
-  Secret: { group: '', plural: 'secrets', namespaced: true },
-  Endpoints: { group: '', plural: 'endpoints', namespaced: true },
-  CustomResourceDefinition: { group: 'apiextensions.k8s.io', plural: 'customresourcedefinitions', namespaced: false },
-};
-
-/** Source: `kubectl api-resources`. */
-const shortNames = new Map(
-  Object.entries({
-    po: 'pod',
-    svc: 'service',
-    ev: 'event',
-    no: 'node',
-    ns: 'namespace',
-    sa: 'serviceaccount',
-    cm: 'configmap',
-    ep: 'endpoints',
-    pv: 'persistentvolume',
-    pvc: 'persistentvolumeclaim',
-    quota: 'resourcequota',
-    limits: 'limitrange',
-    deploy: 'deployment',
-    rs: 'replicaset',
-    sts: 'statefulset',
-    ds: 'daemonset',
-    hpa: 'horizontalpodautoscaler',
-    cj: 'cronjob',
-    pdb: 'poddisruptionbudget',
-    ing: 'ingress',
-    netpol: 'networkpolicy',
-    sc: 'storageclass',
-    pc: 'priorityclass',
-    crd: 'customresourcedefinition',
-    crds: 'customresourcedefinition',
-  }),
-);
 
 /** The subcommands whose operand can be a name without a type. */
 const impliedTypes = new Map(
@@ -85,33 +46,11 @@ export function readObjects(
   return (names.length > 0 ? names : [undefined]).map((name) => toObject(type, name, context));
 }
 
-/** Splits a type as kubectl writes it, and finds its kind if that is built in. */
-export function parseType(type: string) {
-  const [resource = '', ...qualifiers] = type.toLowerCase().split('.');
-  const singular = shortNames.get(resource) ?? resource;
-  const group = qualifiers.filter((part, index) => index > 0 || !/^v\d/.test(part)).join('.');
-  // kubectl also accepts the beginning of a group's name.
-  const [kind, { namespaced } = { namespaced: undefined }] =
-    Object.entries({ ...kinds, ...otherKinds }).find(
-      ([kind, known]) => [kind.toLowerCase(), known.plural].includes(singular) && known.group.startsWith(group),
-    ) ?? [];
-  return { resource: singular, group, kind, namespaced };
-}
-
-/** Whether a type as kubectl writes it can stand for a kind. Only the cluster knows the plural of a custom kind. */
-export function isTypeOf(type: string, kind: AnyKind): boolean {
-  const { resource, group, kind: builtIn } = parseType(type);
-  const singular = getShortKind(kind).toLowerCase();
-  const names = [singular, `${singular}s`, `${singular}es`, singular.replace(/y$/, 'ies')];
-  if (builtIn !== undefined && isKnownKind(builtIn)) return builtIn === kind;
-  return names.includes(resource) && getKindGroup(kind).startsWith(group);
-}
-
 function toObject(type: string, name: string | undefined, { subject, ref }: CommandContext): NamedObject {
-  const { resource, group: wanted, kind = resource, namespaced } = parseType(type);
+  const { resource, group: wanted, kind = resource, namespaced } = parseKubectlType(type);
   const found = [...subject.clusterState.reads, ...(subject.targetReads ?? [])]
     .flatMap(({ query, result }) =>
-      query.verb === 'list' && result.is === 'objects' && isTypeOf(type, query.kind) ? result.objects : [],
+      query.verb === 'list' && result.is === 'objects' && isKubectlNameOf(type, query.kind) ? result.objects : [],
     )
     .find(({ metadata }) => metadata.name === name && (metadata.namespace ?? ref.namespace) === ref.namespace);
   const isSeenInNamespace = () =>

@@ -3,11 +3,12 @@ import { deleteActionId, patchActionId } from '../../../../contracts/remediation
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { isActiveRun } from '../../../actions/objects/jobs.ts';
 import { listNames } from '../../../actions/safety/effects/names.ts';
+import { parseKubectlType } from '../../kind-names.ts';
 import { isBinding, type KnownNames, readKnownNames } from '../known-names.ts';
 import { getSurroundings } from '../targets.ts';
 import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
 import { accessCaution, type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
-import { checkWalls, type NamedObject, parseType, readObjects } from './kubectl-objects.ts';
+import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts';
 import { checkNames, groupField, readAlertingNames, toNames, withholdName } from './names.ts';
 import { judgePodCommand } from './pod.ts';
 
@@ -89,7 +90,7 @@ export function findWrittenType(args: readonly string[], namespace: string | und
   const parsed = parseArguments('kubectl', args, grammar, namespace);
   const isWrite = !('refused' in parsed) && ['patch', 'label', 'annotate', 'delete'].includes(parsed.subcommand);
   const [type] = (isWrite && parsed.operands[0]?.split('/')) || [];
-  return type && (parseType(type).kind ?? type);
+  return type && (parseKubectlType(type).kind ?? type);
 }
 
 type Effect = Omit<Judgment, 'command' | 'userReason'>;

@@ -2,15 +2,8 @@ import * as z from 'zod';
 import { formatGrantName } from '../../../../contracts/deployment/clusters.ts';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../../../contracts/diagnosis/gaps.ts';
-import { isKnownKind, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
-import {
-  formatGroup,
-  formatObjectRef,
-  Kind,
-  type KubeObject,
-  kinds,
-  serviceNameLabel,
-} from '../../../../contracts/kubernetes/core.ts';
+import { isCustomGroup, isKnownKind, knownTypes, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { formatObjectRef, type KubeObject, serviceNameLabel } from '../../../../contracts/kubernetes/core.ts';
 import { maxConfigValueLength } from '../../../diagnosis/collect/sanitize.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -18,6 +11,7 @@ import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { findGrantRefusal } from '../../../planning/kind-grants.ts';
 import type { ResourceType } from '../../../platform/ports/cluster.ts';
+import { findNamedType } from '../../kind-names.ts';
 import {
   joinLines,
   maxObservationLength,
@@ -32,7 +26,6 @@ import {
 import type { AgentTool } from '../tool.ts';
 import { allNamespaces, anyNamespace, createMatcher, filter, Name, withOptions } from './inputs.ts';
 import { findDefaultNamespace, type ScopedReader, type ToolResult, toFailure, toGap, toNotice } from './reader.ts';
-import { isCustomGroup } from './scope.ts';
 import { describeSecretNames } from './secret-names.ts';
 
 const ObjectsInput = z.strictObject({
@@ -74,17 +67,6 @@ export const createEventsTool = (reader: ScopedReader): AgentTool<z.infer<typeof
   run: (input) => readObjects(reader, { ...input, kind: 'Event' }),
 });
 
-const builtInTypes: readonly ResourceType[] = Kind.options.map((kind) => ({ kind, ...kinds[kind] }));
-
-/** Finds a type by its kind or plural, optionally followed by its group, as `kubectl` does. */
-function findType(types: readonly ResourceType[], text: string): ResourceType | undefined {
-  const [, name, wantedGroup] = /^([^.]*)(?:\.(.*))?$/.exec(text.toLowerCase()) ?? [];
-  return types.find(
-    ({ kind, plural, group }) =>
-      (kind.toLowerCase() === name || plural === name) && [undefined, formatGroup(group)].includes(wantedGroup),
-  );
-}
-
 async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<ToolResult> {
   const { name, labels, ip, fields, filter } = input;
   const given = input.namespace ?? (ip === undefined ? findDefaultNamespace(reader.context.subject) : undefined);
@@ -95,7 +77,7 @@ async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<T
     const selector = [labels, name && `${serviceNameLabel}=${name}`].filter(Boolean).join(',');
     return readObjects(reader, { ...input, kind: 'EndpointSlice', name: undefined, labels: selector });
   }
-  const type = findType(builtInTypes, input.kind) ?? findType(await reader.listTypes(), input.kind);
+  const type = findNamedType(knownTypes, input.kind) ?? findNamedType(await reader.listTypes(), input.kind);
   if (type === undefined) return describeUnknownKind(reader, input.kind);
   const kind = nameKind(type);
   if (ip !== undefined && kind !== 'Pod') return toNotice('incomplete call', '`ip` applies only to the kind Pod.');

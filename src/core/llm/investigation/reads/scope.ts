@@ -2,7 +2,7 @@ import { isAwsResource, type Resource } from '../../../../contracts/common/resou
 import { truncateText } from '../../../../contracts/common/text.ts';
 import type { LlmSettings } from '../../../../contracts/config/llm.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { getShortKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { getApiGroup, getShortKind, isCustomGroup } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../../../contracts/kubernetes/custom-resources.ts';
 import {
@@ -119,7 +119,7 @@ export function limitObject(scope: ReadScope, object: KubeObject): KubeObject | 
   const { apiVersion, kind, metadata } = object;
   if (metadata.namespace !== undefined)
     return isInReadScope(scope, metadata.namespace) && !isForeignEvent(scope, object) ? object : undefined;
-  const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
+  const group = getApiGroup(apiVersion);
   if (group === '' && kind === 'Namespace') return isInReadScope(scope, metadata.name) ? object : undefined;
   if (group === '' && kind === 'PersistentVolume') {
     const { namespace } = asRecord(asRecord(object.spec).claimRef);
@@ -135,9 +135,6 @@ export function limitObject(scope: ReadScope, object: KubeObject): KubeObject | 
   // Rules show every project the conditions of node pools, issuers and secret stores.
   return Object.hasOwn(customResources, group) ? summarizeCustomResource(object) : undefined;
 }
-
-/** Whether Kubernetes itself does not define an API group. */
-export const isCustomGroup = (group: string): boolean => group.includes('.') && !group.endsWith('.k8s.io');
 
 /** The events of cluster-scoped objects are stored in the namespace `default`, and do not say whose the object is. */
 function isForeignEvent({ isPermitted }: ReadScope, { metadata, involvedObject, regarding }: KubeObject): boolean {

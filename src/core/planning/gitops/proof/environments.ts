@@ -81,14 +81,14 @@ export function listDeclared(tree: FileTree): Declared[] {
  * cluster shows which files they render.
  */
 export async function listOtherApplications(
-  cluster: Pick<Cluster, 'listObjects'>,
+  cluster: Pick<Cluster, 'listByType'>,
   owners: readonly KubeObject[],
 ): Promise<KubeObject[]> {
   const own = owners.filter(({ kind }) => kind === 'Application');
   if (own.length === 0) return [];
   const { group, versions, plural } = gitOpsKinds.Application;
   const type = { kind: 'Application', group, version: versions[0], plural, namespaced: true };
-  return ((await cluster.listObjects?.(type, {})) ?? []).filter(({ metadata: { name, namespace } }) =>
+  return ((await cluster.listByType?.(type, {})) ?? []).filter(({ metadata: { name, namespace } }) =>
     own.every(({ metadata }) => metadata.name !== name || metadata.namespace !== namespace),
   );
 }

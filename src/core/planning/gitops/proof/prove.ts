@@ -59,7 +59,7 @@ export interface ProofContext {
   renderer: RenderContext;
   tree: FileTree;
   isEdited: OwnerContext['isEdited'];
-  cluster: Pick<Cluster, 'findGitOpsObjects' | 'listObjects'>;
+  cluster: Pick<Cluster, 'findGitOpsObjects' | 'listByType'>;
   clusterName: string;
   /** The mappings to the edited branch. */
   mappings: Repository['mappings'];

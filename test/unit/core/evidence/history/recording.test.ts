@@ -239,10 +239,10 @@ describe('gaps', () => {
 describe('concurrent reads', () => {
   test('a read that outlasts its lease neither repeats nor undoes what a later one stored', async () => {
     const { set, record, list, client } = await recordConfig({ a: '1' });
-    const { listObjects } = client;
+    const { listByType } = client;
     const [listed, resume] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-    client.listObjects = async (type, query) => {
-      const objects = (await listObjects?.(type, query)) ?? [];
+    client.listByType = async (type, query) => {
+      const objects = (await listByType?.(type, query)) ?? [];
       if (query.name !== 'app') return objects;
       listed.resolve();
       return resume.promise.then(() => objects);
@@ -250,7 +250,7 @@ describe('concurrent reads', () => {
     set({ a: '2' });
     const slow = record();
     await listed.promise;
-    Object.assign(client, { listObjects });
+    Object.assign(client, { listByType });
     set({ a: '3' });
     expect(await record()).toMatchObject({ read: 0 });
     await record(120);

@@ -60,7 +60,7 @@ test('a cluster or Region that cannot be opened is reported with the remedy, and
 
 test('a read that never ends is reported, and the other clusters are recorded meanwhile', async () => {
   const { ports, client, put, record, list, listUnreadable } = setUp();
-  const hanging = { ...client, listObjects: () => new Promise<never>(() => {}) };
+  const hanging = { ...client, listByType: () => new Promise<never>(() => {}) };
   ports.inventory.clusters.unshift({ id: 'hangs', namespaces: undefined });
   ports.clusters.open = async (id?: string) => (id === 'hangs' ? hanging : client);
   for (const value of ['1', '2', '3', '4']) {

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { formatKind } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
-import { isKnownKind } from '../../../../../contracts/kubernetes/any-kind.ts';
+import { isKnownBuiltInKind, isKnownKind } from '../../../../../contracts/kubernetes/any-kind.ts';
 import { Condition, type KubeObject } from '../../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../../contracts/kubernetes/quantity.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../../diagnosis/revalidate.ts';
-import { isBuiltInKind, isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
+import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
 import { listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
@@ -89,7 +89,7 @@ function checkCustomResource(resource: KubeObject, context: ObjectContext): Targ
   if (Number(observed) < Number(resource.metadata.generation))
     return waitFor(resource, 'has not been observed by its controller');
   const workloads = listOperatedWorkloads(context.clusterState, toTarget(resource), context.namespace)
-    .filter((item) => (isLongRunning(item) || !isBuiltInKind(item.kind)) && asRecord(item.spec).replicas !== 0)
+    .filter((item) => (isLongRunning(item) || !isKnownBuiltInKind(item.kind)) && asRecord(item.spec).replicas !== 0)
     .map((item) => checkPods(item, context));
   const state = combineStates(workloads);
   // Without a measure of progress, this does not keep pods that go on failing from ending the wait.
