@@ -1,20 +1,24 @@
-// Calls each Kubernetes tool of the model against a real API server. The reader has been granted everything by mistake,
-// including Secrets, so only Mendgate's own checks hold the walls.
+// Calls each Kubernetes tool of the model against a real API server and a shared Prometheus. The reader has been
+// granted everything by mistake, including Secrets, so only Mendgate's own checks limit what it returns.
 
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
+import { createEvidenceClient } from '../../../src/adapters/evidence/client.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { Project } from '../../../src/contracts/tenancy/project.ts';
 import { attachHistory } from '../../../src/core/evidence/history/evidence.ts';
 import type { Ownership } from '../../../src/core/llm/investigation/reads/scope.ts';
+import { attachSources } from '../../../src/core/platform/access/evidence-sources/attach.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { activity } from '../../support/builders/databases.ts';
 import { openReader, useControlPlane } from '../../support/cluster/server.ts';
+import { startPrometheusWithSamples } from '../../support/connectors/servers.ts';
 import { openReads } from '../../support/llm/reads-fixture.ts';
 
 /** A plain word, which masking would not recognize. Its Base64 form is what the API server returns. */
@@ -23,10 +27,12 @@ const secretPattern = new RegExp(`${secretValue}|${btoa(secretValue)}`);
 /** The names and contents of everything in the namespace `payroll` contain this word. */
 const foreign = 'salary';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
+const workloads = { shop: 'web', batch: 'export', payroll: foreign, 'kube-system': 'resolver' };
 const patience = { timeoutMs: 90_000 };
 
 const { controlPlane, admin } = useControlPlane({ nodes: 1 });
 let reader: Cluster;
+let prometheus: EvidenceClient;
 const store = createSqliteStore(openDatabase(':memory:'));
 const now = () => new Date().toISOString();
 const podIPs = new Map<string, string>();
@@ -96,6 +102,28 @@ async function plantSecret(): Promise<void> {
   });
 }
 
+/** Lists a workload's memory, and its calls as Istio, Linkerd and a service graph without namespaces report them. */
+const listSeries = (namespace: string, name: string) => [
+  `container_memory_working_set_bytes{namespace="${namespace}",pod="${name}-0",container="app"}`,
+  `istio_requests_total{reporter="source",source_workload="${name}-istio",destination_workload="${name}",destination_workload_namespace="${namespace}"}`,
+  `response_total{direction="outbound",namespace="${namespace}",deployment="${name}",dst_deployment="${name}-linkerd"}`,
+  `traces_service_graph_request_total{client="${name}",server="${name}-traced"}`,
+];
+
+/** Lists a sample of each series for every minute from ten minutes ago until the tests have surely ended. */
+function listSamples(): string[] {
+  const start = Math.floor(Date.now() / 1000) - 600;
+  return Object.entries(workloads)
+    .flatMap(([namespace, name]) => listSeries(namespace, name))
+    .flatMap((series) => Array.from({ length: 60 }, (_, minute) => `${series} ${minute + 1} ${start + 60 * minute}`));
+}
+
+beforeAll(async () => {
+  const { host, port, stop } = await startPrometheusWithSamples(listSamples());
+  prometheus = createEvidenceClient('shared', { type: 'prometheus', url: `http://${host}:${port}` });
+  return stop;
+});
+
 const record = () =>
   recordChanges.run(
     {
@@ -132,7 +160,6 @@ beforeAll(async () => {
   ]);
   for (const name of ['shop', 'batch']) await create('/api/v1/namespaces', { metadata: { name } });
   await create('/api/v1/namespaces', { metadata: { name: 'payroll', labels: { owner: foreign } } });
-  const workloads = { shop: 'web', batch: 'export', payroll: foreign, 'kube-system': 'resolver' };
   await Promise.all(Object.entries(workloads).map(([namespace, name]) => installWorkload(namespace, name)));
   await createCustom('Pool', undefined, 'general', { spec: { size: 7 } });
   await createCustom('Pool', undefined, foreign, { spec: { namespace: 'payroll' } });
@@ -166,7 +193,14 @@ function open(ownership?: Ownership, options: Partial<Parameters<typeof openRead
     { tenant: 'default', cluster: 'prod', client: reader },
     { at, project: undefined },
   );
-  return openReads({ cluster, at, ...(ownership && { ownership }), ...options });
+  const sources = [prometheus];
+  return openReads({
+    cluster: attachSources(cluster, sources),
+    sources,
+    at,
+    ...(ownership && { ownership }),
+    ...options,
+  });
 }
 
 test('a kind that is not granted names the grant that is missing', async () => {
@@ -202,6 +236,7 @@ describe('with a reader that may read everything', () => {
   const [shop, hr] = [toProject('SHOP', 'shop', 'batch'), toProject('HR', 'payroll')];
   const project = { projects: [shop, hr], cluster: 'prod', project: 'SHOP' };
   const shared = { namespaces: ['kube-system', 'payroll'], clusterResources: true };
+  const tools = ['objects', 'events', 'changes', 'logs', 'metrics', 'metric_query'];
   const kinds = [
     ...['Pod', 'Deployment', 'ConfigMap', 'Event', 'Event.events.k8s.io', 'Endpoints.core', 'Namespace'],
     ...['PersistentVolume', 'Queue', 'PushSecret', 'Pool'],
@@ -231,11 +266,12 @@ describe('with a reader that may read everything', () => {
         ['objects', { kind: 'Pod', namespace, ip: podIPs.get('payroll') }],
         ['events', { namespace }],
         ['changes', { namespace }],
-        ...(namespace === '*' ? [] : (['logs', 'metrics'] as const)).map((tool): [string, object] =>
-          tool === 'logs' ? [tool, { namespace, filter: 'e' }] : [tool, { namespace, type: 'metrics' }],
-        ),
       ],
     );
+    for (const namespace of [...Object.keys(workloads), 'default']) calls.push(['logs', { namespace, filter: 'e' }]);
+    for (const namespace of [...Object.keys(workloads), undefined])
+      for (const type of ['metrics', 'calls']) calls.push(['metrics', { type, namespace }]);
+    calls.push(['metric_query', { query: 'container_memory_working_set_bytes' }]);
     const texts: Record<string, string> = { overview: JSON.stringify(await getOverview()) };
     for (const [tool, input] of calls) texts[tool] = `${texts[tool] ?? ''}\n${await run(tool, input)}`;
     return texts;
@@ -247,7 +283,7 @@ describe('with a reader that may read everything', () => {
     expect(texts.changes).toContain('pushsecret.example.com/shop/old');
     const ids = new Set((await reads.run('changes')).match(/change-\w+/g));
     for (const id of ids) texts.changes += await reads.run('changes', { id });
-    for (const tool of ['objects', 'events', 'changes', 'logs'])
+    for (const tool of tools)
       for (const name of [foreign, 'export', 'resolver']) expect(texts[tool], tool).toContain(name);
     expect(texts.overview).not.toMatch(/payroll\/|export|resolver/);
     expect(
@@ -283,10 +319,18 @@ describe('with a reader that may read everything', () => {
       .split('\n')
       .filter((line) => !line.startsWith('Could not be read: invalid'));
     expect(leaks.filter((line) => line.includes(foreign) || secretPattern.test(line))).toEqual([]);
-    for (const tool of ['objects', 'events', 'changes', 'logs']) {
+    for (const tool of tools) {
       expect(texts[tool], tool).toContain('export');
       expect(texts[tool]?.includes('resolver'), tool).toBe(readsSystem);
     }
+    for (const own of ['"workload":"export"', 'export-istio', 'export-linkerd', 'export-traced'])
+      expect(texts.metrics).toContain(own);
+  });
+
+  test("a project's query that drops the namespace label still reads only the project's series", async () => {
+    const query = 'sum by (pod) (container_memory_working_set_bytes)';
+    const text = await (await open(project)).run('metric_query', { query });
+    expect(text.match(/(?<="pod":")[\w-]+/g)?.sort()).toEqual(['export-0', 'web-0']);
   });
 
   test('a project reads a cluster-scoped custom resource only if an owner allows it', async () => {

@@ -279,7 +279,20 @@ export async function startRemoteBrowser(): Promise<Server> {
 export async function startIdlePrometheus(): Promise<Server> {
   const { port, directory } = await allocate();
   const job = { job_name: 'self', scrape_interval: '1s', static_configs: [{ targets: [`${host}:${port}`] }] };
-  writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify({ scrape_configs: [job] }));
+  return launchPrometheus({ port, directory }, { scrape_configs: [job] });
+}
+
+/** Starts a Prometheus that has the given samples, which are OpenMetrics lines with timestamps, and scrapes nothing. */
+export async function startPrometheusWithSamples(samples: readonly string[]): Promise<Server> {
+  const { port, directory } = await allocate();
+  writeFileSync(join(directory, 'samples'), `${samples.join('\n')}\n# EOF\n`);
+  const args = ['tsdb', 'create-blocks-from', 'openmetrics', 'samples', 'tsdb'];
+  await run(findProgram('promtool', 'prometheus'), args, { cwd: directory });
+  return launchPrometheus({ port, directory }, {});
+}
+
+function launchPrometheus({ port, directory }: Pick<Server, 'port' | 'directory'>, config: object): Promise<Server> {
+  writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify(config));
   const args = ['--config.file=prometheus.yml', `--web.listen-address=${host}:${port}`, '--storage.tsdb.path=tsdb'];
   return launch(findProgram('prometheus', 'prometheus'), args, { port, directory, ready: 'Server is ready' });
 }

@@ -5,7 +5,7 @@ import type { EvidenceClient } from '../../../../src/core/platform/ports/evidenc
 import { startFakePrometheus } from '../../../support/fakes/fake-prometheus.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import { at, listShopProjects, loadShopCluster } from '../../../support/llm/shop-cluster.ts';
-import { buildMcpServer, buildMetricStore } from '../../../support/llm/source-clients.ts';
+import { buildMcpServer, buildMetricStore, buildSeries } from '../../../support/llm/source-clients.ts';
 
 const cluster = await loadShopCluster();
 const namespaces = ['shop', 'data', 'archive'];
@@ -30,6 +30,31 @@ test.each([
   const sources = [buildMetricStore([]), buildMcpServer({})].map((source) => ({ ...source, isProjectSource }));
   const names = (await openProject(project, sources)).tools.map(({ name }) => name);
   expect(names.filter((name) => name === 'metric_query' || name === 'mcp')).toEqual(offered);
+});
+
+test("a project gets a call or a series without a namespace only if it names one of the project's services", async () => {
+  const latencies = [...Array(50).fill(20), ...Array(10).fill(900)];
+  const toSeries = (labels: object) => ({
+    name: 'request_latency_p90_milliseconds',
+    ...buildSeries({ ...labels }, latencies),
+  });
+  const traced = await loadShopCluster({
+    signals: {
+      calls: [
+        { from: 'web', to: 'tax-office', errorPercent: 50 },
+        { from: 'kiosk', to: 'http://web:8080', errorPercent: 50 },
+        { from: 'bonus', to: 'pension', errorPercent: 50 },
+      ],
+      metrics: [{ service: 'web' }, { service: 'bonus' }, { workload: 'pension' }, { node: 'worker-9' }].map(toSeries),
+    },
+  });
+  const ownership = { projects: listShopProjects('prod'), cluster: 'prod', project: 'SHOP' };
+  const { run, getOverview } = await openReads({ cluster: traced, at, ownership });
+  const results = await Promise.all(['calls', 'metrics'].map((type) => run('metrics', { type })));
+  for (const text of [results.join(), Object.values(await getOverview()).join()]) {
+    for (const own of ['tax-office', 'kiosk', '{"service":"web"}', 'worker-9']) expect(text).toContain(own);
+    expect(text).not.toMatch(/bonus|pension/);
+  }
 });
 
 test.each([

@@ -30,6 +30,7 @@ import { omitTerminationMessages } from '../../without-logs.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import type { AwsScope } from './aws/account.ts';
 import { describeReadScope, isInReadScope, isSharedKind, limitObject, ownsCluster, type ReadScope } from './scope.ts';
+import { hasUnassignedSignals, limitUnassignedSignals, tracedKinds } from './unassigned-signals.ts';
 
 /** An observation that has no ID yet. */
 export type ToolResult = Omit<Observation, 'id'>;
@@ -115,10 +116,16 @@ export function createScopedReader(context: ToolContext): ScopedReader {
     return earlier?.is === 'unknown' ? undefined : earlier;
   }
 
+  async function runQuery(query: EvidenceQuery): Promise<QueryResult> {
+    const result = limit(query, findRecorded(query) ?? (await session?.run(query)) ?? noCluster);
+    if (!hasUnassignedSignals(scope, result)) return result;
+    const lists = tracedKinds.map((kind) => read({ verb: 'list', kind, namespace: query.namespace }));
+    return limitUnassignedSignals(result, await Promise.all(lists));
+  }
+
   function read(query: EvidenceQuery): Promise<QueryResult> {
     if (isRefused(query.namespace)) return Promise.resolve(refuse(scope));
-    const run = async () => limit(query, findRecorded(query) ?? (await session?.run(query)) ?? noCluster);
-    const result = results.get(formatQuery(query)) ?? run();
+    const result = results.get(formatQuery(query)) ?? runQuery(query);
     results.set(formatQuery(query), result);
     return result;
   }
@@ -221,10 +228,16 @@ export function limitRecord({ subject: { scope, clusterState }, sendLogs }: Tool
 }
 
 /** Returns the part of recorded reads that is in scope. */
-export const limitReads = (scope: ReadScope, reads: readonly RecordedQuery[]): RecordedQuery[] =>
-  reads
+export function limitReads(scope: ReadScope, reads: readonly RecordedQuery[]): RecordedQuery[] {
+  const limited = reads
     .filter(({ query }) => query.namespace === undefined || isInReadScope(scope, query.namespace))
     .map(({ query, result }) => ({ query, result: limitResult(scope, query.namespace, result) }));
+  const results = limited.map(({ result }) => result);
+  return limited.map(({ query, result }) => ({
+    query,
+    result: hasUnassignedSignals(scope, result) ? limitUnassignedSignals(result, results) : result,
+  }));
+}
 
 /** Lists the namespaces that the first message covers: the incident's, and those that the rules followed. Undefined means all. */
 export const listFocusNamespaces = ({ scope, clusterState }: InvestigationSubject): (string | undefined)[] =>
