@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
 import { IncidentState, StateStep } from '../../../../src/contracts/incidents/state.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { listNotices } from '../../../support/notices.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
@@ -124,6 +125,36 @@ test('refuses the whole submission for one bad proposal, and says which and why'
     expect(body.detail).toMatch(/proposals\W1/);
   }
   expect(server.rowCounts()).toEqual(before);
+});
+
+test.each([
+  ['in a namespace', 'shop'],
+  ['without a namespace', undefined],
+])('a deletion can be submitted for a custom resource %s', async (_, namespace) => {
+  const kind = 'Cache.example.com';
+  const metadata = { name: 'cart', uid: 'u1', resourceVersion: '1', ...(namespace && { namespace }) };
+  const cache = { apiVersion: 'example.com/v1', kind, metadata, spec: { shards: 2 } };
+  const addCache = (ports: Ports): Ports => ({
+    ...ports,
+    clusters: {
+      async open(id, identity) {
+        const cluster = await ports.clusters.open(id, identity);
+        return {
+          ...cluster,
+          list: async (listed, within, options) =>
+            listed === kind ? (within === namespace ? [cache] : []) : cluster.list(listed, within, options),
+        };
+      },
+    },
+  });
+  const server = await startTestServer({ scenario: 'demo-healthy', wrapPorts: addCache });
+  const deletion = { ...propose('object.delete', 'cart'), target: { kind, name: 'cart' } };
+  const { body } = await submit(server, { namespace, proposals: [deletion] });
+  expect(body).not.toHaveProperty('detail');
+  const { plan } = await server.until('the request', async () => (await listPending(server)).items[0]);
+  expect(plan.steps.map(({ type, ref }) => [type, ref])).toEqual([
+    ['kubernetes.delete', { kind, namespace, name: 'cart' }],
+  ]);
 });
 
 test('the titles and the diff of a plan show its hidden characters', async () => {

@@ -144,6 +144,16 @@ test.each([
   await expect(cluster.list('Pod')).rejects.toThrow(reason);
 });
 
+test('the time limit also applies to discovery and to the review of permissions', async () => {
+  let now = 0;
+  const { cluster } = await connectToFakeServer(() => undefined, noTimeouts);
+  const limited = withReadDeadline(cluster, 90, 4000, () => now);
+  now = 91_000;
+  const skipped = { code: 'Throttled', message: 'skipped: time limit of 90 s reached' };
+  await expect(limited.findResourceTypes?.(['queues.example.com'])).rejects.toMatchObject(skipped);
+  await expect(limited.listReadableResources?.('shop')).rejects.toMatchObject(skipped);
+});
+
 test('one endless list does not use up the time limit, but repeated slow reads do', async () => {
   let now = 0;
   const { cluster } = await connectToFakeServer((request, requestNumber, response) => {

@@ -364,6 +364,14 @@ test.for<[string, Parts, object]>([
     inAws(awsKinds.database, 'orders'),
     commands('aws rds describe-db-instances --db-instance-identifier orders --region eu-west-1'),
   ],
+  [
+    'a custom resource',
+    escalated({ cluster: 'prod', resource: { kind: 'Cache.example.com', namespace: 'shop', name: 'cart' } }),
+    commands(
+      'kubectl --context prod -n shop get pods -o wide',
+      'kubectl --context prod -n shop describe cache.example.com/cart',
+    ),
+  ],
   ['a name that the AWS CLI would load', inAws(awsKinds.queue, 'file:///etc/passwd'), commands()],
   ['a parent that is an option', inAws(awsKinds.service, 'web', '--endpoint-url'), commands()],
 ])('describes %s', ([, parts, expected]) => {

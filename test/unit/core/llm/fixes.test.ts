@@ -414,6 +414,19 @@ describe('an earlier value', () => {
     });
   });
 
+  test("is restored by the ID of a change that only the reads of the plan's targets have found", () => {
+    const step = revert({ change: getChangeId(change) });
+    const unread = toSubject(buildStore({ data: { DB_HOST: 'ordersdb' } }));
+    expect(plan(step, unread)).toEqual(refusal('is not a recorded change'));
+
+    const query = { verb: 'signals', of: 'changes', namespace: 'shop' } as const;
+    const { steps } = requirePlan(step, {
+      ...unread,
+      targetReads: [{ query, result: { is: 'changes', items: [change] } }],
+    });
+    expect(steps[0]).toMatchObject({ changes: [{ after: 'orders-db' }] });
+  });
+
   test.each([revert({}), patchStep('ConfigMap/orders', { path: 'data.DB_HOST', value: 'orders-db' })])(
     'takes one click if the errors name its recent change, although no rule does: $action',
     (step) => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { listPatches } from '../../../../src/contracts/remediation/step.ts';
+import type { AnyKind, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { leaveToUser, listPatches } from '../../../../src/contracts/remediation/step.ts';
+import { dryRunSteps } from '../../../../src/core/execution/dry-run.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { dryRunPlan } from '../../../../src/core/steps/dry-run-plan.ts';
 import { setupPendingApproval } from '../../../support/step-fixture.ts';
@@ -80,4 +81,51 @@ test('a result that several steps share is stated once', async () => {
   await dryRunPlan.run(fixture.ports, fixture.input());
   const { dryRun } = (await fixture.proposal()).value;
   expect(dryRun).toMatchObject({ ok: true, forward: ofOneStep?.forward, rollback: ofOneStep?.rollback });
+});
+
+test('an admission error is excused only by an earlier step that changes an object which may cause it', async () => {
+  const fixture = await setupPendingApproval();
+  const { value: proposal } = await fixture.proposal();
+  const [step = expect.unreachable()] = listPatches(proposal.plan);
+  const webhook = 'ValidatingWebhookConfiguration/guard';
+  const [namespace, quota, limits] = ['Namespace/shop', 'ResourceQuota/team', 'LimitRange/defaults'];
+  const [account, backend] = ['ServiceAccount/team', 'Deployment/checker'];
+  const objects = [webhook, namespace, quota, limits, account, backend, 'ServiceAccount/other', 'ConfigMap/team'];
+
+  async function passesAfter(object: string, message: string): Promise<boolean> {
+    const [kind, name] = object.split('/') as [AnyKind, string];
+    const earlier = leaveToUser({ ...step, ref: { ...step.ref, kind, name } }, 'it has no permission');
+    const open: Ports['clusters']['open'] = async (id, identity) => ({
+      ...(await fixture.ports.clusters.open(id, identity)),
+      patch: () => Promise.reject(new MendgateError('Unprocessable', message, 'Correct the request.')),
+    });
+    const { dryRun } = await dryRunSteps({
+      ports: { ...fixture.ports, clusters: { open } },
+      proposal: { ...proposal, plan: { ...proposal.plan, steps: [earlier, step] } },
+      now: fixture.server.now(),
+    });
+    return dryRun.ok;
+  }
+
+  const cases: [string, string[]][] = [
+    ['failed calling webhook "guard": no endpoints available for service "checker"', [webhook, namespace, backend]],
+    ['admission webhook "guard" denied the request: exceeded its budget', [webhook, namespace]],
+    ['violates PodSecurity "restricted:latest": privileged', [webhook, namespace]],
+    ['unable to validate against any security context constraint', [webhook, namespace]],
+    [quotaError, [quota]],
+    ['failed quota: team: must specify limits.cpu', [quota, limits]],
+    ['maximum memory usage per Container is 1Gi, but limit is 2Gi', [quota, limits]],
+    ['serviceaccount "team" not found', [account]],
+    ['unable to create new content in namespace shop because it is being terminated', []],
+    ['spec.replicas: Invalid value: -1', []],
+  ];
+  for (const [message, causes] of cases) {
+    const results = await Promise.all(objects.map((object) => passesAfter(object, message)));
+    expect
+      .soft(
+        objects.filter((_, index) => results[index]),
+        message,
+      )
+      .toEqual(causes);
+  }
 });
