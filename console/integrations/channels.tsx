@@ -72,6 +72,7 @@ const eventLabels: Record<z.infer<typeof ChannelEvent>, string> = {
   reminder: 'An approval is still pending',
   approval_escalated: 'An approval is overdue',
   recovered: 'An incident recovered',
+  looks_healthy: 'An incident looks healthy after a fix',
   closed: 'An incident was closed',
 };
 

@@ -3,6 +3,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
@@ -30,7 +31,7 @@ export function IncidentDraft({ incident }: { incident: Incident }): ReactNode {
   const error = request.error ?? query.error;
   const button = (
     <Button loading={request.isPending || status === 'pending'} onClick={() => request.mutate()}>
-      {incident.status === 'recovered' ? 'Save fix as runbook' : 'Draft runbook'}
+      {isHealthyAgain(incident.status) ? 'Save fix as runbook' : 'Draft runbook'}
     </Button>
   );
   return (
@@ -47,7 +48,7 @@ export function IncidentDraft({ incident }: { incident: Incident }): ReactNode {
         )}
         {error && <ErrorAlert header="The request failed" error={error} />}
       </SpaceBetween>
-      {canDraft && (runbook === undefined || incident.status === 'recovered') && button}
+      {canDraft && (runbook === undefined || isHealthyAgain(incident.status)) && button}
     </li>
   );
 }

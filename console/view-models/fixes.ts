@@ -35,7 +35,7 @@ export interface Fix {
  */
 export function listFixes(details: IncidentDetails, now: string): Fix[] {
   const fixes = listPlans(details);
-  const isOver = ['recovered', 'closed'].includes(getStatusName(details.incident));
+  const isOver = ['recovered', 'looks_healthy', 'closed'].includes(getStatusName(details.incident));
   for (const fix of [...listOffers(details, now), ...(isOver ? [] : listAdvice(details))]) {
     const same = fixes.find(({ title }) => title === fix.title);
     if (same === undefined) fixes.push(fix);

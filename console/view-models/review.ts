@@ -81,6 +81,7 @@ export function findPlanBlocker(
     waiting: 'A plan is waiting for a decision or for its start time.',
     running: 'A plan is running.',
     recovered: 'The symptom has ended.',
+    looks_healthy: 'The symptom has ended.',
     escalated: undefined,
     closed: undefined,
   }[incident.status];

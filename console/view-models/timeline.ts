@@ -4,6 +4,7 @@ import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-
 import { attemptLabels, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { toDisplayLine } from './text.ts';
 
@@ -85,7 +86,7 @@ const milestones: ReadonlySet<EventName> = new Set([
 const isMilestone = ({ event, actor, detail }: AuditEntry): boolean =>
   milestones.has(event) ||
   actor.kind === 'user' ||
-  (event === 'verification_completed' && detail.verdict !== 'recovered');
+  (event === 'verification_completed' && !isHealthyAgain(String(detail.verdict)));
 
 /**
  * Describes audit log entries in words, in the same order. IDs, hashes and other fields appear only in the raw entry.
@@ -175,7 +176,7 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
     case 'dry_run_completed':
       return detail.ok === true ? 'success' : 'error';
     case 'verification_completed':
-      if (detail.verdict === 'recovered') return 'success';
+      if (isHealthyAgain(String(detail.verdict))) return 'success';
       return detail.verdict === 'worse' || detail.verdict === 'no_effect' ? 'error' : 'info';
     case 'incident_closed':
     case 'execution_finished':

@@ -9,6 +9,7 @@ import { listDependencies, type ServiceManifest } from '../../contracts/probes/m
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { askYesOrNo } from '../confirm.ts';
 import { formatPlan } from '../output/plan.ts';
 import { printStderr } from '../output/terminal.ts';
@@ -35,8 +36,8 @@ const pollIntervalMs = 500;
 /** Keeps progress lines and other questions out of an open prompt. */
 const useTerminal = pLimit(1);
 
-/** Whether the service recovered, with or without the fix. */
-export const isFixed = ({ outcome }: Outcome): boolean => outcome === 'recovered' || outcome === 'withdrawn';
+/** Whether the service is healthy again, with or without the fix. */
+export const isFixed = ({ outcome }: Outcome): boolean => isHealthyAgain(outcome) || outcome === 'withdrawn';
 
 /** Runs the approved actions. A service waits for the fixes of its dependencies; independent ones run at once. */
 export async function applyActions(run: ApplyRun, manifest: ServiceManifest): Promise<ActionResult[]> {

@@ -154,7 +154,8 @@ async function printExecution(
       await setTimeout(1000);
       continue;
     }
-    if (follow && !['pending', 'recovered', 'unverified'].includes(remediation.outcome)) process.exitCode = 1;
+    if (follow && !['pending', 'recovered', 'looks_healthy', 'unverified'].includes(remediation.outcome))
+      process.exitCode = 1;
     if (session.format === 'json') return printJson(execution);
     printLine(`Status: ${getPlanLabel(remediation).name} (${sanitizeLine(remediation.reason)})`);
     if (pending) printLine(`Review it with \`mendgate approvals show ${pending.code}\`.`);

@@ -118,7 +118,7 @@ function layOutCurrentPlan(details: IncidentDetails, options: FormatOptions): { 
   );
   const remediation =
     current.find(({ status }) => status !== 'ended') ??
-    current.find(({ outcome }) => ['recovered', 'unverified', 'kept', 'refused'].includes(outcome));
+    current.find(({ outcome }) => ['recovered', 'looks_healthy', 'unverified', 'kept', 'refused'].includes(outcome));
   const found = remediation && findPlan(details, remediation.proposal);
   if (found === undefined) return { plans: [], blocks: [] };
   const { context, request, operations } = found;

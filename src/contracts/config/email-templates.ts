@@ -6,6 +6,7 @@ export const IncidentEmailEvent = z.enum([
   'no_action',
   'rolled_back',
   'recovered',
+  'looks_healthy',
   'closed',
   'auto_approved',
   'policy_overridden',

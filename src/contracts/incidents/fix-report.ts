@@ -3,6 +3,7 @@
 import { type Instant, secondsBetween } from '../common/time.ts';
 import type { Plan } from '../remediation/plan.ts';
 import type { Remediation } from '../remediation/remediation.ts';
+import { isHealthyAgain } from '../remediation/remediation.ts';
 import type { Incident } from './incident.ts';
 
 /** What the console and the CLI call the report. */
@@ -33,7 +34,7 @@ export function findFixReportObstacle(
 ): string | undefined {
   const { status, closedAs, closedAt = now, alerts, diagnosis } = incident;
   if (incident.mergedInto !== undefined || incident.erasedAt !== undefined) return 'the incident was merged or erased';
-  if (status === 'recovered') return 'the incident has already recovered';
+  if (isHealthyAgain(status)) return 'a fix has already ended the incident';
   if (status === 'closed' && (closedAs === 'manual' || closedAs === 'false_positive'))
     return 'the incident was closed by a user or as a false positive';
   if (status === 'closed' && secondsBetween(closedAt, now) > maxClosedSeconds)

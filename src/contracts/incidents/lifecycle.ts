@@ -5,10 +5,19 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import type { Episode } from '../learning/episode.ts';
 import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
+import { isHealthyAgain } from '../remediation/remediation.ts';
 import { isSuggested } from '../remediation/step.ts';
 
 /** The stored status of an incident. `getStatusName` returns the one that users see. */
-export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
+export const IncidentStatus = z.enum([
+  'open',
+  'waiting',
+  'running',
+  'recovered',
+  'looks_healthy',
+  'escalated',
+  'closed',
+]);
 export type IncidentStatus = z.infer<typeof IncidentStatus>;
 nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
 
@@ -16,12 +25,14 @@ nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
 export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus[]> = {
   new: ['open', 'escalated'],
   open: ['waiting', 'running', 'escalated', 'closed'],
-  waiting: ['open', 'running', 'recovered', 'escalated', 'closed'],
-  running: ['open', 'waiting', 'recovered', 'escalated', 'closed'],
+  waiting: ['open', 'running', 'recovered', 'looks_healthy', 'escalated', 'closed'],
+  running: ['open', 'waiting', 'recovered', 'looks_healthy', 'escalated', 'closed'],
   // Erasing an incident closes it.
   recovered: ['open', 'escalated', 'closed'],
+  // Another fix of the incident can still be confirmed.
+  looks_healthy: ['open', 'recovered', 'escalated', 'closed'],
   // A rollback after an inconclusive verdict runs without another investigation.
-  escalated: ['open', 'running', 'recovered', 'closed'],
+  escalated: ['open', 'running', 'recovered', 'looks_healthy', 'closed'],
   // A fix that a user reports is verified without another investigation.
   closed: ['open', 'running', 'escalated'],
 };
@@ -32,6 +43,7 @@ export const statusViews = {
   waiting: { loop: 'waiting', step: undefined, success: null, requiresHuman: true },
   running: { loop: 'running', step: undefined, success: null, requiresHuman: false },
   recovered: { loop: 'complete', step: 'completed', success: true, requiresHuman: false },
+  looks_healthy: { loop: 'complete', step: 'completed', success: true, requiresHuman: false },
   escalated: { loop: 'complete', step: 'error', success: false, requiresHuman: true },
   closed: { loop: 'complete', step: 'completed', success: false, requiresHuman: false },
 } as const satisfies Record<IncidentStatus, object>;
@@ -57,6 +69,7 @@ export const StatusName = z.enum([
   'waiting',
   'running',
   'recovered',
+  'looks_healthy',
   'mitigated',
   'no_action',
   'escalated',
@@ -73,7 +86,8 @@ export const incidentLabels = {
     'A user has to decide or to run a fix, an approved fix has not started, or another incident must end first',
   ),
   running: label('running', 'in-progress', 'A fix is being applied or verified'),
-  recovered: label('recovered', 'success', 'The symptoms ended after a fix, and stayed away'),
+  recovered: label('recovered', 'success', "The service's work failed before a fix, and succeeds now"),
+  looks_healthy: label('looks healthy', 'success', 'Nothing fails after a fix, but no measurement confirms a recovery'),
   mitigated: label('mitigated', 'info', 'The symptoms ended, but their cause remains'),
   no_action: label('no action needed', 'info', 'An alert fires, but the evidence shows nothing to fix'),
   escalated: label('escalated', 'error', 'A user has to take over'),
@@ -90,7 +104,7 @@ export interface StatusFields {
 
 /** Returns the status of an incident that users see. */
 export function getStatusName({ status, isMitigated, waitEndsAt, needsNoAction }: StatusFields): StatusName {
-  if (status === 'recovered' && isMitigated) return 'mitigated';
+  if (isHealthyAgain(status) && isMitigated) return 'mitigated';
   if (status === 'escalated' && needsNoAction) return 'no_action';
   return status === 'escalated' && waitEndsAt ? 'waiting' : status;
 }
@@ -120,6 +134,7 @@ export const planLabels = {
   running: label('running', 'in-progress', 'The fix is being applied'),
   verifying: label('verifying', 'in-progress', 'The fix was applied, and Mendgate is verifying recovery'),
   recovered: incidentLabels.recovered,
+  looks_healthy: incidentLabels.looks_healthy,
   mitigated: incidentLabels.mitigated,
   symptoms_ended: label('symptoms ended', 'info', 'The fix worked, and another fault delays the recovery'),
   unverified: label('applied, not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
@@ -148,12 +163,13 @@ export function getPlanLabel(
   if (outcome === 'pending' && status === 'waiting' && plan && isSuggested(plan)) return planLabels.suggested;
   if (outcome === 'pending' && status !== 'ended') return planLabels[status];
   if (outcome === 'kept' && recovery !== undefined) return planLabels.symptoms_ended;
-  return planLabels[outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome];
+  return planLabels[isHealthyAgain(outcome) && recovery === 'mitigated' ? recovery : outcome];
 }
 
 /** The label of each outcome that an attempt is counted as in the history of fixes. */
 export const attemptLabels = {
   success: planLabels.recovered,
+  looks_healthy: planLabels.looks_healthy,
   mitigated: planLabels.mitigated,
   failure: planLabels.failed,
   recurred: planLabels.recurred,

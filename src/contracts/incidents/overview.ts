@@ -4,6 +4,7 @@ import { formatUtcMinute, Instant } from '../common/time.ts';
 import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { opinionLabel } from '../llm/opinion.ts';
+import { isHealthyAgain } from '../remediation/remediation.ts';
 import type { Incident } from './incident.ts';
 import { getStatusName, incidentLabels } from './lifecycle.ts';
 
@@ -28,6 +29,7 @@ export const IncidentOverview = z.strictObject({
     'running',
     'verifying',
     'recovered',
+    'looks_healthy',
     'escalated',
     'unexplained',
     'no_action',
@@ -118,7 +120,7 @@ export function getEventHeading(headings: Record<string, string>, event: string,
   const { state, label, awaitsUserSteps } = overview;
   if (awaitsUserSteps && event === 'reminder') return `${label} (reminder)`;
   if (awaitsUserSteps && event === 'approval_escalated') return `${label} (overdue)`;
-  return event === 'recovered' && state === 'recovered' && label !== 'Recovered' ? label : headings[event];
+  return isHealthyAgain(event) && isHealthyAgain(state) && label !== 'Recovered' ? label : headings[event];
 }
 
 type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'confidence'>;

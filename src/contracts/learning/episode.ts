@@ -119,10 +119,11 @@ export const Episode = Problem.extend({
   ranBy: z.string().optional(),
   comment: z.string().optional(),
   /**
-   * `mitigated` means that the symptom ended and its cause remained. `recurred` replaces it or `success` if the problem
-   * returns while the fix is in place, and counts as a failure.
+   * `success` is a confirmed recovery, and `looks_healthy` is one that nothing confirms. `mitigated` means that the symptom
+   * ended and its cause remained. `recurred` replaces any of these if the problem returns while the fix is in place, and
+   * counts as a failure.
    */
-  outcome: z.enum(['success', 'mitigated', 'failure', 'recurred', 'unknown', 'not_run']),
+  outcome: z.enum(['success', 'looks_healthy', 'mitigated', 'failure', 'recurred', 'unknown', 'not_run']),
   /** Set if the problem returned within the recurrence window. */
   recurrence: z.strictObject({ at: Instant, incident: z.string(), wasFixUndone: z.boolean() }).optional(),
   observation: Observation,
@@ -138,7 +139,7 @@ export const hasFailed = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
 
 /** Whether the symptom ended and stayed away, whether or not its cause was removed. */
 export const hasEndedSymptom = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
-  outcome === 'success' || outcome === 'mitigated';
+  outcome === 'success' || outcome === 'looks_healthy' || outcome === 'mitigated';
 
 /** Sums over the episodes of one UTC day, so that reports never scan episodes. */
 export const DailyTotals = z.strictObject({

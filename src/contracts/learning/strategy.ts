@@ -68,7 +68,7 @@ export const StrategyUse = z.strictObject({
   incident: z.string(),
   cluster: z.string(),
   resource: Resource,
-  outcome: z.enum(['recovered', 'mitigated', 'not_recovered', 'unknown']),
+  outcome: z.enum(['recovered', 'looks_healthy', 'mitigated', 'not_recovered', 'unknown']),
   isByUser: z.literal(true).optional(),
   at: Instant,
 });

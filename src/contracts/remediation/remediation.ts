@@ -15,12 +15,15 @@ import { Taker, UserReport, UserSteps } from './user-steps.ts';
 /** The final result of a remediation, or `pending` while it is in progress. */
 export const RemediationOutcome = z.enum([
   'pending',
+  // The service's work failed before the fix, and succeeds now.
   'recovered',
+  // Nothing fails after the fix, but no measure of the service's work confirms a recovery.
+  'looks_healthy',
   // Executed and left in place, without evidence of either recovery or failure.
   'unverified',
   // It did not end the incident, and stays because it helped or restored a state that has worked.
   'kept',
-  // Verified as recovered, but the problem returned with the fix in place.
+  // The target was healthy again, but the problem returned with the fix in place.
   'recurred',
   // It only read something, and the investigation continues with the output.
   'read',
@@ -35,13 +38,17 @@ export const RemediationOutcome = z.enum([
 export type RemediationOutcome = z.infer<typeof RemediationOutcome>;
 nameSchema({ RemediationOutcome }, 'The result of a remediation.');
 
+/** Whether the outcome of a remediation or the status of an incident is "Recovered" or "Looks healthy". */
+export const isHealthyAgain = (result: string | undefined): result is 'recovered' | 'looks_healthy' =>
+  result === 'recovered' || result === 'looks_healthy';
+
 /** Why a symptom ended. `mitigated`: the cause is still there. `unrelated`: it did not end when the plan took effect. */
 export const Recovery = z.enum(['fixed', 'mitigated', 'unrelated']);
 export type Recovery = z.infer<typeof Recovery>;
 
 /** How an incident had ended before a user's request reopened it. */
 const PreviousEnding = z.strictObject({
-  status: z.enum(['recovered', 'escalated', 'closed']),
+  status: z.enum(['recovered', 'looks_healthy', 'escalated', 'closed']),
   reason: z.string(),
   remediations: z.array(z.string()),
   closedAt: Instant.optional(),
@@ -88,7 +95,7 @@ export const Remediation = z.strictObject({
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),
   outcome: RemediationOutcome,
-  /** Set with the outcome `recovered`, and with `kept` if only another fault keeps the incident from recovering. */
+  /** Set with `recovered` and `looks_healthy`, and with `kept` if only another fault keeps the incident from recovering. */
   recovery: Recovery.optional(),
   /** The later remediation that ended the incident together with this one. */
   completedBy: z.string().optional(),

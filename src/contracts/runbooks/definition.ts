@@ -148,7 +148,11 @@ export const RunbookDefinition = z.strictObject({
   prerequisites: z.array(RunbookCheck).max(10).default([]).describe('Checked before the first step.'),
   steps: z.array(RunbookStep).min(1).max(40),
   verification: z.array(RunbookCheck).max(5).default([]).describe('Repeated after the last step to confirm recovery.'),
-  onRecovery: z.array(FinalCommand).max(5).optional().describe('Run once after recovery is verified.'),
+  onRecovery: z
+    .array(FinalCommand)
+    .max(5)
+    .optional()
+    .describe('Run once after the incident has recovered or looks healthy.'),
   onEscalation: z
     .array(FinalCommand)
     .max(5)

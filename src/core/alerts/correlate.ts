@@ -1,6 +1,7 @@
 import { type Alert, isMoreSevere } from '../../contracts/alerts/alert.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import type { CorrelationKey, Fingerprint } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
@@ -89,7 +90,7 @@ function acceptsNewAlerts(context: IngestContext, incident: Incident, until: str
 function acceptsAlerts(incident: Incident, { delivery, workflow, user }: IngestContext): boolean {
   const { status, closedAt, closedAs, mergedInto } = incident;
   if (closedAt === undefined) return true;
-  const canReopen = status === 'recovered' ? user === undefined : closedAs !== undefined;
+  const canReopen = isHealthyAgain(status) ? user === undefined : closedAs !== undefined;
   const windowSeconds = canReopen ? workflow.correlationWindowSeconds : 0;
   return mergedInto === undefined && secondsBetween(closedAt, delivery.receivedAt) < windowSeconds;
 }
@@ -125,7 +126,7 @@ async function loadAlertState(
     ...alert,
     fingerprint,
     record,
-    recoveredAt: incident?.status === 'recovered' ? incident.closedAt : undefined,
+    recoveredAt: isHealthyAgain(incident?.status) ? incident.closedAt : undefined,
   };
 }
 

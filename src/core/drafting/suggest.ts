@@ -8,6 +8,7 @@ import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import type { DraftingSettings, DraftJob, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
@@ -243,7 +244,7 @@ function explainNoSteps({ title, chunks }: Topic, reason: string): string {
 
 function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: string | undefined): Draft | undefined {
   const recovered = remediations
-    .filter(({ outcome, recovery }) => outcome === 'recovered' && recovery !== 'unrelated')
+    .filter(({ outcome, recovery }) => isHealthyAgain(outcome) && recovery !== 'unrelated')
     .map(({ proposal }) => proposal);
   const proposal = proposals.find(
     ({ id, plan }) => recovered.includes(id) && (cause === undefined || plan.pattern === cause),
@@ -266,7 +267,7 @@ function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: stri
 async function suggestFromEarlierFix(store: Store, context: Context): Promise<Suggestion | undefined> {
   const { details, cause } = context;
   const solution = details.reasoning?.solutions.find((item) => item.cause === cause?.id && item.successRate > 0.5);
-  const use = solution?.recent.find(({ outcome }) => outcome === 'recovered');
+  const use = solution?.recent.find(({ outcome }) => isHealthyAgain(outcome));
   // The same action has just failed to resolve this incident.
   if (
     use === undefined ||

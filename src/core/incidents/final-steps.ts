@@ -2,6 +2,7 @@ import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -20,8 +21,11 @@ export interface DueStep {
 
 type Records = Pick<IncidentRecords, 'incident' | 'remediations' | 'proposals' | 'operations'>;
 
+/** The steps for a recovery also run if the incident only looks healthy, because it has no other ending. */
+const toEnding = (status: Incident['status']) => (isHealthyAgain(status) ? 'recovered' : status);
+
 const hasFinalSteps = ({ plan }: Proposal, status: Incident['status']): boolean =>
-  plan.finalSteps?.some((step) => step.after === status && !isUserStep(step)) ?? false;
+  plan.finalSteps?.some((step) => step.after === toEnding(status) && !isUserStep(step)) ?? false;
 
 /** Starts a workflow execution for the final steps, if one of the incident's plans has any for this ending. */
 export async function queueFinalSteps(
@@ -43,7 +47,9 @@ export function findDueStep(records: Records): DueStep | undefined {
   const due = selectPlans(records);
   return (
     steps.find(({ record }) => record !== undefined && record.completedAt === undefined) ??
-    steps.find(({ record, after, proposal }) => !record && after === records.incident.status && due.includes(proposal))
+    steps.find(
+      ({ record, after, proposal }) => !record && after === toEnding(records.incident.status) && due.includes(proposal),
+    )
   );
 }
 
@@ -71,9 +77,9 @@ export function listFinalSteps({ proposals, operations }: Records) {
  */
 function selectPlans({ incident, remediations, proposals, operations }: Records): Proposal[] {
   const candidates = proposals.filter((proposal) => hasFinalSteps(proposal, incident.status));
-  if (incident.status === 'recovered') {
+  if (isHealthyAgain(incident.status)) {
     const verified = remediations.filter(
-      ({ id, outcome }) => outcome === 'recovered' && incident.remediations.includes(id),
+      ({ id, outcome }) => isHealthyAgain(outcome) && incident.remediations.includes(id),
     );
     return candidates.filter(({ id }) => verified.some(({ proposal }) => proposal === id));
   }

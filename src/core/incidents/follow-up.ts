@@ -1,7 +1,12 @@
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
-import { awaitsOtherFault, type Proposal, type Remediation } from '../../contracts/remediation/remediation.ts';
+import {
+  awaitsOtherFault,
+  isHealthyAgain,
+  type Proposal,
+  type Remediation,
+} from '../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../contracts/remediation/step.ts';
 import { findFailedWebhook } from '../evidence/cluster/admission/refused-writes.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
@@ -58,7 +63,7 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   const { tenant, incident, outcome, attempt } = remediation;
   const proposal = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, remediation.proposal)))
     ?.value;
-  if (proposal === undefined || outcome === 'recovered' || outcome === 'withdrawn') return { is: 'neutral' };
+  if (proposal === undefined || isHealthyAgain(outcome) || outcome === 'withdrawn') return { is: 'neutral' };
   if (awaitsOtherFault(remediation)) return { is: 'neutral' };
   if (outcome === 'read') return { is: 'spent', attempt: attempt - 1 };
   if (outcome === 'rejected' || outcome === 'kept') return { is: 'spent', attempt };

@@ -1,6 +1,7 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { getCorrelationScope } from '../alerts/clusters.ts';
 import {
@@ -139,7 +140,7 @@ async function buildIncidentUpdate(
   const writes = [updateItem(schemas.incident, stored, next)];
   // An alert that was still in the queue when the incident recovered is not a recurrence, unless it had resolved.
   const isRecurrence =
-    next.status === 'recovered' && (delivery.receivedAt >= (next.closedAt ?? now) || noLongerResolved > 0);
+    isHealthyAgain(next.status) && (delivery.receivedAt >= (next.closedAt ?? now) || noLongerResolved > 0);
   const isIdle = next.status === 'escalated' || next.status === 'closed' || isRecurrence;
   if (!hasFiringAlerts(next) || (hasNewAlerts && isIdle))
     writes.push(await queueReconciliation(store, { tenant: next.tenant, incident: next.id, now }));

@@ -5,7 +5,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
-import { getStatusName, hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { getStatusName, hasEnded, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
@@ -76,7 +76,11 @@ function assertMovable({ source: { value: source }, target: { value: target } }:
     );
   const ended = [source, target].find((incident) => hasEnded(incident.status));
   if (ended !== undefined)
-    throw new MendgateError('Conflict', `incident ${ended.id} is ${getStatusName(ended)}`, 'Reopen it first.');
+    throw new MendgateError(
+      'Conflict',
+      `incident ${ended.id} is ${incidentLabels[getStatusName(ended)].name}`,
+      'Reopen it first.',
+    );
   if (source.status === 'running')
     throw new MendgateError('Conflict', `incident ${source.id} is running a fix`, 'Wait until verification has ended.');
 }

@@ -1,7 +1,7 @@
 import { Json } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasOutage } from '../alerts/incoming.ts';
 import { recheckSeconds } from '../execution/verification/schedule.ts';
 import { isTemporary } from '../planning/mitigation.ts';
@@ -112,7 +112,7 @@ function describeFollowUp(remediations: readonly Remediation[]): string {
 async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome }: Remediation): Promise<boolean> {
   if (source.type === 'report') return outcome === 'unverified';
   if (outcome === 'rejected' || outcome === 'expired') return true;
-  if (source.type !== 'undo' || outcome !== 'unverified' || source.previous?.status !== 'recovered') return false;
+  if (source.type !== 'undo' || outcome !== 'unverified' || !isHealthyAgain(source.previous?.status)) return false;
   const fix = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, source.proposal));
   return fix !== undefined && isTemporary(fix.value.plan);
 }

@@ -3,9 +3,9 @@ import { normalizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { getFixNote } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getPlanLabel, getStatusName } from '../../contracts/incidents/lifecycle.ts';
+import { getPlanLabel, getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { listAuthors } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, listAuthors } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
@@ -39,7 +39,7 @@ export async function indexIncident(
   const details = await loadIncidentDetails(store, stored.value);
   // Later investigations cite these documents, so an author's text is added only once it was approved and verified.
   const isTrusted =
-    stored.value.status === 'recovered' || details.proposals.every((proposal) => listAuthors(proposal).length === 0);
+    isHealthyAgain(stored.value.status) || details.proposals.every((proposal) => listAuthors(proposal).length === 0);
   if (isTrusted && stored.value.erasedAt === undefined) await enqueueDocument(ports, tenant, toDocument(details));
   await commit(store, { tenant, incident }, async () => {
     const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
@@ -79,7 +79,7 @@ function toDocument({ incident, remediations, proposals, decisions, operations }
       ...plan.evidence.slice(0, 3).map((line) => `Evidence: ${formatCitedLine(line)}`),
     ].join('\n');
   });
-  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${getStatusName(incident)}`;
+  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${incidentLabels[getStatusName(incident)].name}`;
   return {
     path: getDocumentPath(id),
     title: normalizeLine(redactText(title), 300),

@@ -4,6 +4,7 @@ import { addSeconds, type Instant, secondsBetween } from '../../contracts/common
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
@@ -160,7 +161,7 @@ async function loadNoticeSeconds(store: Store, remediations: readonly Remediatio
 
 async function hasUnfinishedFix(store: Store, remediations: readonly Remediation[]): Promise<boolean> {
   for (const { tenant, incident, proposal, outcome } of remediations) {
-    if (['pending', 'recovered', 'recurred', 'unverified', 'kept'].includes(outcome)) continue;
+    if (['pending', 'recovered', 'looks_healthy', 'recurred', 'unverified', 'kept'].includes(outcome)) continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }
@@ -186,7 +187,7 @@ function decide(state: State): NextStep {
   if (incident.status === 'waiting' && incident.review?.expiresAt !== undefined)
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
-  const isIdle = incident.status === 'escalated' || incident.status === 'recovered' || incident.closedAs !== undefined;
+  const isIdle = incident.status === 'escalated' || isHealthyAgain(incident.status) || incident.closedAs !== undefined;
   if (!incident.dirty || !isIdle || isPaused(state)) return 'none';
   const isDamped =
     incident.flapping && !hasNewAlerts(incident) && getInvestigationAge(state) < state.flapping.quietSeconds;

@@ -1,11 +1,12 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentStatus } from '../../contracts/incidents/lifecycle.ts';
-import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 
 /**
- * Derives an incident's final status from its remediations: `recovered` if all were verified, `closed` if the rest were
- * withdrawn, and `escalated` otherwise. A rejection is about the plan, so it closes only an incident without an outage.
+ * Derives an incident's final status from its remediations. If all have ended their symptoms, it is `recovered` if one
+ * was confirmed, and `looks_healthy` if none was. It is `closed` if the rest were withdrawn, and `escalated` otherwise.
+ * A rejection is about the plan, so it closes only an incident without an outage.
  *
  * @param routineChanges - The IDs of remediations that are not verified because nothing was wrong. They need no user.
  * @returns Undefined if there are no remediations or one is still in progress.
@@ -14,18 +15,25 @@ export function deriveFinalStatus(
   remediations: readonly Remediation[],
   hasOutage: boolean,
   routineChanges: readonly string[] = [],
-): { status: Extract<IncidentStatus, 'recovered' | 'escalated' | 'closed'>; reason: string } | undefined {
+):
+  | { status: Extract<IncidentStatus, 'recovered' | 'looks_healthy' | 'escalated' | 'closed'>; reason: string }
+  | undefined {
   if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
   const reason = joinReasons(remediations);
-  const recovered = remediations.filter(({ outcome }) => outcome === 'recovered');
+  const healthy = remediations.filter(({ outcome }) => isHealthyAgain(outcome));
   // A fix that was kept is completed by a later one that ends the symptoms.
   const isComplete = ({ outcome, endedAt = '' }: Remediation) =>
-    outcome === 'recovered' || (outcome === 'kept' && recovered.some((other) => (other.endedAt ?? '') >= endedAt));
-  if (remediations.every(isComplete)) return { status: 'recovered', reason: joinReasons(recovered) };
+    isHealthyAgain(outcome) || (outcome === 'kept' && healthy.some((other) => (other.endedAt ?? '') >= endedAt));
+  if (remediations.every(isComplete)) {
+    const confirmed = healthy.filter(({ outcome }) => outcome === 'recovered');
+    return confirmed.length > 0
+      ? { status: 'recovered', reason: joinReasons(confirmed) }
+      : { status: 'looks_healthy', reason: joinReasons(healthy) };
+  }
   const hasWithdrawal = remediations.some(({ outcome }) => outcome === 'withdrawn');
   const canClose = remediations.every(
     ({ id, outcome, recovery }) =>
-      outcome === 'recovered' ||
+      isHealthyAgain(outcome) ||
       (hasWithdrawal && awaitsOtherFault({ outcome, recovery })) ||
       outcome === 'withdrawn' ||
       (!hasOutage && (outcome === 'rejected' || routineChanges.includes(id))),

@@ -6,6 +6,7 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { getStatusName, hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -131,7 +132,7 @@ export async function buildCancellation(
 
 /** How automatic work on an incident ends. */
 export interface Ending extends Escalation, Pick<Incident, 'closedAs' | 'closedAt'> {
-  status: 'recovered' | 'escalated' | 'closed';
+  status: 'recovered' | 'looks_healthy' | 'escalated' | 'closed';
   isMitigated?: boolean;
   /** Set with `escalated` if the incident only has to stay visible. */
   needsNoAction?: boolean;
@@ -153,7 +154,7 @@ async function keepVisible(store: Store, incident: Incident, ending: Ending): Pr
   const { alertRevision = 0 } = incident;
   const { status, closedAs, verifiedRevision = alertRevision } = ending;
   const isDismissed = closedAs === 'manual' || closedAs === 'false_positive';
-  const isVerified = status === 'recovered' && verifiedRevision === alertRevision;
+  const isVerified = isHealthyAgain(status) && verifiedRevision === alertRevision;
   const alert =
     status === 'escalated' || isDismissed || isVerified ? undefined : await findFiringAlert(store, incident);
   if (alert === undefined) return ending;

@@ -11,6 +11,7 @@ import type {
   Proposal,
   Remediation,
 } from '../../contracts/remediation/remediation.ts';
+import { type Recovery } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
   getFailureMode,
@@ -115,14 +116,18 @@ function getDecision(attempt: Attempt): Episode['decision'] | undefined {
 const hasFailedStep = ({ operations, isStopped }: Attempt): boolean =>
   !isStopped && operations.some(({ outcome }) => outcome === 'failed');
 
-/** How each kind of recovery is counted. */
-export const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unrelated: 'unknown' } as const;
+/** Returns how a fix is counted after which the symptoms have ended. */
+export function getHealthyOutcome(recovery: Recovery, isConfirmed: boolean): Episode['outcome'] {
+  if (recovery === 'fixed') return isConfirmed ? 'success' : 'looks_healthy';
+  return recovery === 'mitigated' ? 'mitigated' : 'unknown';
+}
 
 /** Only evidence counts. A timeout, a lost response or the kill switch says nothing about the fix. */
 function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
   if (verification === undefined || !hasRun(attempt)) return 'not_run';
-  if (haveSymptomsEnded(verification)) return recoveryOutcomes[remediation.recovery ?? 'fixed'];
+  if (haveSymptomsEnded(verification))
+    return getHealthyOutcome(remediation.recovery ?? 'fixed', verification.verdict === 'recovered');
   if (remediation.outcome === 'kept' && mayBeMasked(verification)) return 'unknown';
   return hasFixFailed(verification) || hasFailedStep(attempt) ? 'failure' : 'unknown';
 }

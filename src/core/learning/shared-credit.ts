@@ -1,8 +1,10 @@
 // If two plans were needed to end an incident, both get credit.
+
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { mayBeMasked, type Verification } from '../../contracts/remediation/verification.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
@@ -10,7 +12,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildLearning } from './memory.ts';
-import { recoveryOutcomes } from './observe.ts';
+import { getHealthyOutcome } from './observe.ts';
 import { undoes } from './spent-fixes.ts';
 
 type CreditPorts = Pick<Ports, 'store' | 'settings'>;
@@ -44,7 +46,7 @@ export async function shareCredit(
   const stored = await loadItems(store, schemas.remediation, incidentPartition(tenant, incident), prefixes.remediation);
   const remediations = stored.map(({ value }) => value);
   const last = lateRecovery ?? remediations.find(({ id }) => id === remediation);
-  if (last?.outcome !== 'recovered' || last.recovery === 'unrelated') return;
+  if (!isHealthyAgain(last?.outcome) || last.recovery === 'unrelated') return;
   for (const earlier of remediations.filter(({ id }) => id !== last.id)) {
     // An unverified fix of the same investigation is still measured, and only its own checks may report its recovery.
     const isMeasured = earlier.outcome === 'unverified' && earlier.openedAt === last.openedAt;
@@ -91,7 +93,7 @@ async function buildCredit(
   const writes = [
     updateItem(schemas.remediation, stored, {
       ...stored.value,
-      outcome: 'recovered',
+      outcome: last.outcome,
       recovery,
       reason,
       completedBy: last.id,
@@ -103,7 +105,7 @@ async function buildCredit(
   const learning = (await settings.read(tenant, 'learning')).value;
   const counted = await buildLearning(
     store,
-    reviseEpisode(episode, recoveryOutcomes[recovery], reason),
+    reviseEpisode(episode, getHealthyOutcome(recovery, last.outcome === 'recovered'), reason),
     learning,
     step,
   );

@@ -154,10 +154,19 @@ export function applyContribution(
   return applyWeights(counted, change, settings);
 }
 
+const useOutcomes = {
+  success: 'recovered',
+  looks_healthy: 'looks_healthy',
+  mitigated: 'mitigated',
+  failure: 'not_recovered',
+  recurred: 'not_recovered',
+  unknown: 'unknown',
+  not_run: 'unknown',
+} as const;
+
 function updateUses(uses: readonly StrategyUse[], { episode, counts }: Contribution): StrategyUse[] {
   const { id, incident, cluster, resource, isByUser, at } = episode;
-  const verdict = hasFailed(episode) ? 'not_recovered' : 'recovered';
-  const outcome = episode.outcome === 'unknown' || episode.outcome === 'mitigated' ? episode.outcome : verdict;
+  const outcome = useOutcomes[episode.outcome];
   const use: StrategyUse = { episode: id, incident, cluster, resource, outcome, ...(isByUser && { isByUser }), at };
   return counts.attempts > 0
     ? [use, ...uses].slice(0, maxUses)

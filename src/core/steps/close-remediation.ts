@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { addPeriod } from '../../contracts/common/text.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { buildRunbookFallback } from '../incidents/fallback.ts';
@@ -55,7 +56,7 @@ export const closeRemediation = defineStep({
           ...(failed && { outcome: 'failed' as const, reason: describeWorkflowFailure(state) ?? before.value.reason }),
         };
         const isUndone = ended.source.type === 'undo' && ended.outcome === 'unverified';
-        if (before.value.status !== 'ended' && ended.outcome !== 'recovered' && !isUndone)
+        if (before.value.status !== 'ended' && !isHealthyAgain(ended.outcome) && !isUndone)
           ended.reason = await appendRemainingChanges(store, ended);
         const log = [
           buildSystemEntry('close-remediation', now, 'remediation_closed', ended.id, {

@@ -1,6 +1,6 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { hasFaultReturned } from '../execution/verification/assess.ts';
@@ -43,7 +43,13 @@ const metricLagSeconds = 300;
 
 /** The watch begins right after the check that gave the verdict, which it need not repeat. */
 const freshSeconds = 15;
-const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done', kept: 'done' } as const;
+const nextVerdicts = {
+  recovered: 'continue',
+  looks_healthy: 'continue',
+  recurred: 'failed',
+  unverified: 'done',
+  kept: 'done',
+} as const;
 
 /** A user who closes the incident, or a new investigation, takes over from the fix. */
 const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
@@ -67,7 +73,7 @@ export const recheckRecovery = defineStep({
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
     if (isTakenOver(initial.remediation.value, input)) return done;
-    if (initial.remediation.value.outcome === 'recovered') return watchRecovery(ports, input, initial);
+    if (isHealthyAgain(initial.remediation.value.outcome)) return watchRecovery(ports, input, initial);
     const { outcome: result, source } = initial.remediation.value;
     if (result === 'rolled_back' || source.type === 'undo') return checkRestoredState(ports, input, initial);
     const proposal = initial.proposal.value;
@@ -82,9 +88,9 @@ export const recheckRecovery = defineStep({
     );
     const outcome = getLateOutcome(checked, initial.remediation.value);
     const verification = outcome === undefined ? checked : { ...checked, recheckUntil: undefined };
-    const reading = await readTarget(checks, initial.incident.value, outcome === 'recovered');
+    const reading = await readTarget(checks, initial.incident.value, isHealthyAgain(outcome));
     // The notification of a recovery names every fix that contributed.
-    if (outcome === 'recovered')
+    if (isHealthyAgain(outcome))
       await shareCredit(ports, input, { ...initial.remediation.value, ...toRecovered(proposal.plan, verification) });
 
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
@@ -121,7 +127,7 @@ export const recheckRecovery = defineStep({
         reason: message,
         recovery: undefined,
         verifiedRevision: initial.incident.value.alertRevision ?? 0,
-        ...(outcome === 'recovered' && toRecovered(proposal.plan, verification)),
+        ...(isHealthyAgain(outcome) && toRecovered(proposal.plan, verification)),
       };
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
@@ -131,7 +137,7 @@ export const recheckRecovery = defineStep({
       const followUp = async (end: { remediations: Remediation[]; reason: string }) =>
         outcome === 'kept' ? planFollowUp(ports, changed.value, end, undefined) : undefined;
       // The fix for the other fault may have ended the incident already.
-      const isReported = outcome === 'recovered' && changed.value.status === 'recovered';
+      const isReported = isHealthyAgain(outcome) && [outcome, 'recovered'].includes(changed.value.status);
       const ending = isReported ? {} : await buildOutcome(store, changed, remediation, now, followUp);
       const output: Output = { verdict: nextVerdicts[outcome], waitSeconds: 1 };
       return { output, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
@@ -163,7 +169,7 @@ async function watchRecovery(
   if (waitSeconds === undefined || !isCurrent(incident.value, input.remediation)) return done;
   const next: Output = { verdict: 'continue', waitSeconds };
   // Until the incident has recovered, its other fixes are at work or a user has to look at it anyway.
-  if (incident.value.status !== 'recovered') return next;
+  if (!isHealthyAgain(incident.value.status)) return next;
   const checks = createCheckContext(ports, proposal.value, ports.clock.now(), recoveredAt);
   // The watch has an item of its own, so that the measurements of the verdict stay as they were.
   const watchKey = keys.recoveryWatch(tenant, input.incident, proposal.value.id);
@@ -179,7 +185,7 @@ async function watchRecovery(
   const reading = isDue ? await readTarget(checks, incident.value, !hasReturned) : undefined;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
-    const isWatched = stored.value.status === 'recovered' && isCurrent(stored.value, input.remediation);
+    const isWatched = isHealthyAgain(stored.value.status) && isCurrent(stored.value, input.remediation);
     const writes = isWatched ? await buildReadingWrites(store, stored.value, reading) : [];
     if (isWatched) writes.push(upsertItem(schemas.verification, watchKey, await loadWatch(), watched));
     if (!hasReturned || !isWatched) return { output: next, writes };
@@ -203,7 +209,7 @@ async function checkRestoredState(
   // More than that is left only if the clock has been set back.
   if (waitSeconds > 0 && waitSeconds <= settleSeconds) return { verdict: 'continue', waitSeconds };
   // In any other status, the incident has been closed or its target is being read anyway.
-  const isIdle = ({ status }: Incident) => status === 'escalated' || status === 'recovered';
+  const isIdle = ({ status }: Incident) => status === 'escalated' || isHealthyAgain(status);
   if (!isIdle(incident.value)) return done;
   const reading = await readTarget(createCheckContext(ports, proposal.value, now), incident.value, false);
   return commit(store, { tenant, incident: input.incident, receipt: getStepIdempotencyKey(id, input) }, async () => {

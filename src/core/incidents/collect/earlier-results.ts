@@ -2,6 +2,7 @@ import { likelySuspect, type ReleaseRef, type Suspect } from '../../../contracts
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EarlierResults, maxEarlierReleases } from '../../../contracts/diagnosis/earlier-results.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { getWindow } from '../../execution/verification/window.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -21,7 +22,7 @@ export async function loadEarlierResults(
   const suspects = findings.flatMap(({ value }) => value.analysis.suspects ?? []);
   const [latest] = verifications
     .map(({ value }) => value)
-    .filter(({ verdict }) => verdict === 'recovered')
+    .filter(({ verdict }) => isHealthyAgain(verdict))
     .sort((a, b) => secondsBetween(a.checkedAt, b.checkedAt));
   return {
     openedAt,

@@ -8,6 +8,7 @@ import type { FindingRecord, Incident } from '../../../contracts/incidents/incid
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
 import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../evidence/format.ts';
@@ -124,7 +125,7 @@ const identifyCall = ({ id, target, params }: ActionCall, object: Target): strin
 export function listRequestableCalls(records: ControlRecords): RequestableCall[] {
   const { incident, findings, remediations } = records;
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
-  const isMitigated = incident.status === 'recovered' && hasMitigation(current);
+  const isMitigated = isHealthyAgain(incident.status) && hasMitigation(current);
   if (hasEnded(incident.status) && !isMitigated) return [];
   // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
   if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];

@@ -1,4 +1,4 @@
-import { toSentence, truncateText } from '../../../contracts/common/text.ts';
+import { capitalize, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
@@ -8,6 +8,7 @@ import {
   awaitsOtherFault,
   compareOperations,
   getAnswer,
+  isHealthyAgain,
   type OperationRecord,
   type Proposal,
   type Remediation,
@@ -122,16 +123,14 @@ function describeRun(attempt: Attempt): Sentences {
   const applied = reporter
     ? `${reporter} reported a fix at ${formatUtcMinute(at)}.`
     : `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
-  if (remediation?.outcome === 'recovered') {
+  if (isHealthyAgain(remediation?.outcome)) {
     if (remediation.recovery === 'unrelated') return [applied, skipped, 'The failure did not end when it took effect.'];
     // The incident has been opened again since.
     if (!hasEnded(facts.incident.status) && !facts.incident.remediations.includes(remediation.id))
       return [applied, skipped, 'Its checks passed at the time.'];
     if (remediation.completedBy) return [applied, skipped, 'It ended the problem together with a later fix.'];
-    return [
-      `${remediation.recovery === 'mitigated' ? 'Mitigated by' : 'Recovered after'} ${name}, ${origin}.`,
-      skipped,
-    ];
+    const preposition = remediation.recovery === 'mitigated' ? 'by' : 'after';
+    return [`${capitalize(getPlanLabel(remediation).name)} ${preposition} ${name}, ${origin}.`, skipped];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
   if (remediation?.outcome === 'kept' && reporter) return [applied, 'The problem did not end.'];

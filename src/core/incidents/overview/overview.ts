@@ -5,6 +5,7 @@ import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import {
   type Exhibit,
@@ -12,6 +13,7 @@ import {
   formatIncidentTitle,
   type IncidentOverview,
 } from '../../../contracts/incidents/overview.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
@@ -42,7 +44,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
-  const unknown = isOver || incident.status === 'recovered' ? 'No cause was found.' : 'The cause is not known yet.';
+  const unknown = isOver || isHealthyAgain(incident.status) ? 'No cause was found.' : 'The cause is not known yet.';
   const likelyCause = incident.correction?.likelyCause;
   return {
     state,
@@ -104,7 +106,7 @@ function explainIncident(facts: OverviewFacts): Explanation {
 
 function listCurrentObservations({ incident: { diagnosis, status }, changes }: OverviewFacts): Observation[] {
   // Once a problem is over, what was seen would read as if it continued.
-  if (status === 'recovered' || status === 'closed') return [];
+  if (hasEnded(status)) return [];
   const listsChanges = status === 'escalated' && changes !== undefined && changes.items.length > 0;
   return (diagnosis?.observations ?? []).filter(({ type }) => type !== 'change' || !listsChanges);
 }

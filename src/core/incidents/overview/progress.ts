@@ -6,6 +6,7 @@ import { getStatusName, incidentLabels } from '../../../contracts/incidents/life
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isRestartPlan, isSuggested } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { haveSymptomsPersisted } from '../../../contracts/remediation/verification.ts';
@@ -45,7 +46,8 @@ export function describeProgress(facts: OverviewFacts): Progress {
 function describeState(facts: OverviewFacts): Progress {
   switch (facts.incident.status) {
     case 'recovered':
-      return { state: 'recovered', label: labelRecovery(facts), ...describeFollowUp(facts) };
+    case 'looks_healthy':
+      return { state: facts.incident.status, label: labelRecovery(facts), ...describeFollowUp(facts) };
     case 'closed':
       return describeClosed(facts);
     case 'escalated':
@@ -191,7 +193,7 @@ const unrelatedLabel = 'Ended for another reason';
 function labelRecovery(facts: OverviewFacts): string {
   const recoveries = listCurrentPlans(facts).flatMap(({ remediation }) => remediation.recovery ?? []);
   const isUnrelated = recoveries.length > 0 && recoveries.every((recovery) => recovery === 'unrelated');
-  return isUnrelated ? unrelatedLabel : capitalize(getStatusName(facts.incident));
+  return isUnrelated ? unrelatedLabel : capitalize(incidentLabels[getStatusName(facts.incident)].name);
 }
 
 const listPlans = (
@@ -216,12 +218,12 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
   const fixes = listPlans(
     facts,
     ({ id, outcome, completedBy }) =>
-      outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(completedBy ?? id)),
+      outcome === 'kept' || (isHealthyAgain(outcome) && facts.incident.remediations.includes(completedBy ?? id)),
   ).filter((plan) => !unproven.includes(plan));
   const temporary = listControls(facts).filter(
     ({ type, id }) =>
       type === 'undo' &&
-      facts.remediations.some((item) => item.proposal === id && item.outcome === 'recovered') &&
+      facts.remediations.some((item) => item.proposal === id && isHealthyAgain(item.outcome)) &&
       facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
   );
   const needless = unproven.filter((plan) => !isRestartPlan(plan));
@@ -267,7 +269,9 @@ function describeSourceChange(fixes: readonly Plan[]): string | undefined {
 }
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {
-  const kept = remediations.filter(({ outcome }) => ['recovered', 'recurred', 'unverified', 'kept'].includes(outcome));
+  const kept = remediations.filter(({ outcome }) =>
+    ['recovered', 'looks_healthy', 'recurred', 'unverified', 'kept'].includes(outcome),
+  );
   return proposals.some(({ id, plan }) => {
     const own = operations.filter(({ proposal }) => proposal === id);
     return !kept.some(({ proposal }) => proposal === id) && describeRemainingChanges(plan, own).length > 0;

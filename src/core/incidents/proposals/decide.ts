@@ -60,7 +60,7 @@ function hasFailedFix({ investigation }: Incident, episodes: Episode[], remediat
   // Whoever rejected a plan expects to decide on the next one too.
   if (episodes.some(({ decision }) => decision === 'rejected')) return true;
   if (investigation === undefined) return false;
-  const harmless = ['pending', 'recovered', 'withdrawn', 'refused', 'expired'];
+  const harmless = ['pending', 'recovered', 'looks_healthy', 'withdrawn', 'refused', 'expired'];
   return remediations.some(({ outcome }) => !harmless.includes(outcome)) || episodes.some(hasFailed);
 }
 

@@ -5,6 +5,7 @@ import type { PlanRequest } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { PlanSource, Remediation } from '../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { deriveApprovalId } from '../../approvals/requests.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
@@ -100,7 +101,7 @@ async function assertNoObstacle(store: Store, incident: Incident): Promise<void>
 /** Returns how an incident had ended before any undo reopened it. */
 function getEnding(incident: Incident, pendingUndo: Remediation | undefined): UndoSource['previous'] {
   const { status, reason, remediations, closedAt, closedAs } = incident;
-  if (status === 'recovered' || status === 'escalated' || status === 'closed')
+  if (isHealthyAgain(status) || status === 'escalated' || status === 'closed')
     return { status, reason, remediations, closedAt, closedAs };
   return pendingUndo?.source.type === 'undo' ? pendingUndo.source.previous : undefined;
 }

@@ -7,11 +7,12 @@ import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
 import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
-import { attemptLabels, getStatusName, hasEnded } from '../../../contracts/incidents/lifecycle.ts';
+import { attemptLabels, getStatusName, hasEnded, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { getOrigin } from '../../../contracts/remediation/plan.ts';
+import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { isSuggested } from '../../../contracts/remediation/step.ts';
 
 const maxListItems = 20;
@@ -57,7 +58,7 @@ export function measureDurations({ incident, alerts }: IncidentDetails, log: rea
   const until = (at: Instant | undefined) => (at === undefined ? null : Math.max(0, secondsBetween(receivedAt, at)));
   const untilEvent = (name: EventName) => until(log.find(({ event }) => event === name)?.at);
   const hasRecovered =
-    incident.status === 'recovered' || (incident.status === 'closed' && incident.closedAs === 'resolved');
+    isHealthyAgain(incident.status) || (incident.status === 'closed' && incident.closedAs === 'resolved');
   return {
     receivedAt,
     triageSeconds: untilEvent('incident_triaged'),
@@ -117,7 +118,7 @@ function describeSummary({ incident, summary }: IncidentDetails, durations: Inci
   return [
     summary ? `${escapeText(summary.text)} _(${opinionLabel})_` : '',
     formatList([
-      `Status: ${getStatusName(incident)} (${incident.reason})`,
+      `Status: ${incidentLabels[getStatusName(incident)].name} (${incident.reason})`,
       `Severity: ${incident.correction?.severity ?? incident.triage?.severity ?? 'not triaged'}`,
       `Location: ${formatAwsLocation(incident.resource) ?? (incident.cluster ? `cluster ${incident.cluster}` : 'outside Kubernetes, or unknown')}`,
       `First alert: ${formatTime(durations.receivedAt)} UTC, from ${incident.source}`,

@@ -11,7 +11,7 @@ import { type Entry, formatLabel } from '../../../contracts/decision/section.ts'
 import { formatStep } from '../../../contracts/decision/steps.ts';
 import { describeDecision } from '../../../contracts/decision/view.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
+import { getStatusName, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listMessageSections } from '../../../contracts/incidents/overview.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
@@ -112,7 +112,8 @@ export async function buildMessage(
 
   const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
   const heading =
-    getEventHeading(templates.incident.events, event, overview) ?? `Incident ${getStatusName(snapshot.incident)}`;
+    getEventHeading(templates.incident.events, event, overview) ??
+    `Incident ${incidentLabels[getStatusName(snapshot.incident)].name}`;
   return {
     ...common,
     title: sanitize(`${heading}: ${overview.title}`),

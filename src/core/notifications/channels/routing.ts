@@ -25,6 +25,7 @@ const followUpEvents: readonly Notification['event'][] = [
   'rolled_back',
   'no_action',
   'recovered',
+  'looks_healthy',
   'closed',
 ];
 /** The audit events after which a message that was sent may be out of date. */

@@ -1,8 +1,10 @@
 // Finds the faults that go on and that a plan is not for. Such a fault need not have an alert or a plan.
+
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { splitFindings } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { isHealthyAgain } from '../../../../contracts/remediation/remediation.ts';
 import type { Indicator, Verification } from '../../../../contracts/remediation/verification.ts';
 import { getFailingSeconds } from '../../../diagnosis/graph/chronic.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -134,5 +136,5 @@ export async function followsMitigation({ ports, proposal }: CheckContext): Prom
     ({ id, source, isRequested }) => id === proposal.remediation && source.type === 'finding' && isRequested,
   );
   if (!isRestore && !isLastingFix) return false;
-  return remediations.some(({ outcome, recovery }) => outcome === 'recovered' && recovery === 'mitigated');
+  return remediations.some(({ outcome, recovery }) => isHealthyAgain(outcome) && recovery === 'mitigated');
 }

@@ -2,6 +2,7 @@ import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/a
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { getPlanLabel, isSettled, planLabels } from '../../../../contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest, Proposal, Remediation } from '../../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../../contracts/remediation/remediation.ts';
 import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
@@ -84,8 +85,8 @@ export async function loadSubmissionStatus(
   );
   // A plan that is not verified closes its incident only if it had no symptom to end.
   const wereApplied =
-    proposals.length > 0 && proposals.every((item) => item.status === 'recovered' || item.status === 'unverified');
-  const succeeded = status === 'recovered' || (status === 'closed' && closedAs === undefined && wereApplied);
+    proposals.length > 0 && proposals.every((item) => isHealthyAgain(item.status) || item.status === 'unverified');
+  const succeeded = isHealthyAgain(status) || (status === 'closed' && closedAs === undefined && wereApplied);
   return { incident, project, done: isSettled(status), succeeded, proposals };
 }
 
