@@ -18,6 +18,7 @@ import { getTraffic, renderRequestSeries } from './pods/traffic.ts';
 import type { DemoStore, RecordedCall } from './store.ts';
 import type { Timings } from './timings.ts';
 import { createClusterView, getObject, listObjects } from './views/cluster.ts';
+import { listCallees } from './views/services.ts';
 
 /** The store, clock and timings of a demo cluster. */
 export interface DemoDependencies {
@@ -73,7 +74,7 @@ export function createDemoClient(deps: DemoDependencies, identity: ClusterIdenti
       const record = clusterState.pods.get(`Pod/${namespace}/${pod}`);
       if (record === undefined || isPodRemoved(record, now, deps.timings)) return undefined;
       return renderLog(record, request, now, deps.timings, {
-        unreachable: createClusterView(controller, now).unreachable(record),
+        callees: listCallees(controller, record),
         traffic: getTraffic(controller, namespace, record.deployment),
       });
     },

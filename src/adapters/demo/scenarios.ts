@@ -71,7 +71,8 @@ const withMemoryLimit = (limit: string): Partial<Container> => ({
 });
 
 const cart = healthyWorkload('cart', 2);
-const web = healthyWorkload('web', 2, { CART_URL: 'http://cart', CHECKOUT_URL: 'http://checkout' });
+const frontend = healthyWorkload('web', 2, { CART_URL: 'http://cart', CHECKOUT_URL: 'http://checkout' });
+const web: WorkloadSeed = { ...frontend, requirements: { ...frontend.requirements, hasAccessLog: true } };
 const checkout = healthyWorkload('checkout', 2, { DATABASE_URL: 'postgres://orders-db:5432/orders' });
 const search = healthyWorkload('search', 2);
 /** Builds the shop namespace with one unhealthy workload. */

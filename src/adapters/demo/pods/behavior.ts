@@ -17,6 +17,8 @@ export interface AppRequirements {
   setting?: { configMap: string; key: string; accepted: readonly string[]; value?: string | undefined };
   /** Outside data that a variable selects. Only the value `usable` loads, and `errors` says why other values do not. */
   data?: { name: string; variable: string; usable: string; errors: Readonly<Record<string, string>> };
+  /** The application serves pages that need every Service that its environment names, and logs each request. */
+  hasAccessLog?: boolean;
   /** What a background worker logs in place of requests, and how long before `since`. */
   journal?: readonly { secondsBefore: number; line: string }[];
   /** If set, other images cannot be pulled, except `crashingImages`. */

@@ -4,8 +4,9 @@ import { hashParts } from '../identifiers.ts';
 import type { PodRecord } from '../state.ts';
 import type { Timings } from '../timings.ts';
 import type { AppRequirements } from './behavior.ts';
+import { buildAccessLines, buildConnectionErrors, type Callee } from './calls.ts';
 import { type Attempt, getAttempt } from './restart-schedule.ts';
-import { type ContainerTimeline, getContainerPhase, getPodTimeline } from './timeline.ts';
+import { type ContainerTimeline, getContainerPhase, getPodTimeline, getReadyTime } from './timeline.ts';
 import { type Load, type Traffic, timeoutMs } from './traffic.ts';
 
 interface LogRequest {
@@ -20,7 +21,7 @@ const logIntervalMs = 15_000;
 /**
  * Generates a container log.
  *
- * @param surroundings - The URLs for which to log connection errors, and the traffic of the pod's Deployment.
+ * @param surroundings - The Services that the pod calls, and the traffic of its Deployment.
  * @returns Undefined if the requested container instance never ran.
  */
 export function renderLog(
@@ -28,7 +29,7 @@ export function renderLog(
   request: LogRequest,
   at: number,
   timings: Timings,
-  { unreachable, traffic }: { unreachable: readonly string[]; traffic: Traffic | undefined },
+  { callees, traffic }: { callees: readonly Callee[]; traffic: Traffic | undefined },
 ): string | undefined {
   const timeline = getPodTimeline(pod, timings).containers.find(
     ({ container }) => container.name === request.container,
@@ -38,12 +39,16 @@ export function renderLog(
   if (run === undefined) return undefined;
   if (timeline.failure?.is === 'start') return '';
   const until = Math.min(at, run.until, pod.deletedAt ?? at);
-  const lines = [
-    ...buildStartupLines(pod, timeline, run),
-    ...(buildJournalLines(pod.behavior[request.container], run) ??
-      buildTrafficLines(timeline, run, until, traffic, timings)),
-    ...buildConnectionErrors(unreachable, run, until),
-  ];
+  const requirements = pod.behavior[request.container];
+  const readyAt = getReadyTime(timeline, run);
+  const lines =
+    requirements?.hasAccessLog && readyAt <= until
+      ? buildAccessLines(callees, readyAt, until)
+      : [
+          ...buildStartupLines(pod, timeline, run),
+          ...(buildJournalLines(requirements, run) ?? buildTrafficLines(timeline, run, until, traffic, timings)),
+          ...buildConnectionErrors(callees, at, Math.max(run.from, until - 1000)),
+        ];
   if (until === run.until) lines.push(...buildExitLines(timeline, run));
   const tail = request.lines <= 0 ? [] : selectPeriod(lines, at, request.period).slice(-request.lines);
   return tail.map((line) => `${line}\n`).join('');
@@ -121,12 +126,6 @@ function countPerPod({ demand, timeouts, readyPods }: Load): { requests: number;
   const seconds = logIntervalMs / 1000 / Math.max(1, readyPods);
   return { requests: Math.round(demand * seconds), timeouts: Math.round(timeouts * seconds) };
 }
-
-const buildConnectionErrors = (unreachable: readonly string[], run: Attempt, until: number): string[] =>
-  unreachable.map((url) => {
-    const host = url.replace(/^\w+:\/\//, '');
-    return `${toInstant(Math.max(run.from, until - 1000))} ERROR call to ${url} failed: dial tcp ${host}: connect: connection refused`;
-  });
 
 /** The final lines of a terminated container. An OOM kill logs no error. */
 function buildExitLines(timeline: ContainerTimeline, run: Attempt): string[] {

@@ -121,7 +121,8 @@ export function getContainerPhase(timeline: ContainerTimeline, at: number, timin
   return { is: sinceExit < timings.exitVisible ? 'terminated' : 'waiting', last };
 }
 
-const getReadyTime = (timeline: ContainerTimeline, attempt: Attempt): number =>
+/** Returns when an attempt becomes ready, or infinity if it never does. */
+export const getReadyTime = (timeline: ContainerTimeline, attempt: Attempt): number =>
   attempt.from + (attempt.index === 0 ? timeline.readyAfter.first : timeline.readyAfter.later);
 
 /** Whether a container is ready at a given time. */

@@ -5,7 +5,7 @@ import { formatResourceVersion } from '../identifiers.ts';
 import { listPodEvents } from '../pods/events.ts';
 import { renderPod } from '../pods/status.ts';
 import type { PodRecord } from '../state.ts';
-import { hasReadyEndpoints, renderEndpointSlice, renderService } from './services.ts';
+import { renderEndpointSlice, renderService } from './services.ts';
 import { renderDeployment, renderReplicaSet } from './workloads.ts';
 
 /** The cluster at one point in time. */
@@ -13,8 +13,6 @@ export interface ClusterView {
   controller: ControllerContext;
   now: number;
   pod(record: PodRecord): KubeObject | undefined;
-  /** Returns the URLs in the pod's environment that point to a Service in its namespace with no ready endpoints. */
-  unreachable(record: PodRecord): string[];
 }
 
 /** Creates a view of the cluster at `now`, in epoch milliseconds. */
@@ -30,16 +28,6 @@ export function createClusterView(controller: ControllerContext, now: number): C
         now,
         timings,
       ),
-    unreachable: (record) =>
-      record.template.spec.containers
-        .flatMap(({ env }) => env ?? [])
-        .flatMap(({ value }) => {
-          const host = /^https?:\/\/([a-z0-9-]+)(?::\d+)?$/.exec(value ?? '')?.[1];
-          const service = clusterState.services.get(`Service/${record.namespace}/${host}`);
-          return value === undefined || service === undefined || hasReadyEndpoints(controller, service, now)
-            ? []
-            : [value];
-        }),
   };
 }
 

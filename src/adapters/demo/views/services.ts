@@ -2,8 +2,10 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ControllerContext } from '../controllers/replica-sets.ts';
 import { formatResourceVersion, formatTimestamp, generatePodIp, generateSuffix, generateUid } from '../identifiers.ts';
 import { resolvePort } from '../pods/behavior.ts';
+import type { Callee } from '../pods/calls.ts';
 import { isPodRemoved, nodeName } from '../pods/status.ts';
 import { getLastPodReadinessChange, getPodTimeline, isPodReady } from '../pods/timeline.ts';
+import { getTraffic } from '../pods/traffic.ts';
 import type { PodRecord, ServiceRecord } from '../state.ts';
 
 /** Builds the Service object that the API returns. */
@@ -18,28 +20,31 @@ export function renderService({ object, changedAt, writes }: ServiceRecord): Kub
   };
 }
 
-/** Lists the existing pods that a Service selects. A Service without a selector has none. */
-function listSelectedPods(
-  { clusterState, timings }: ControllerContext,
-  { object }: ServiceRecord,
-  at: number,
-): PodRecord[] {
+/** Lists the pods that a Service selects, including removed ones. A Service without a selector has none. */
+function listSelectedPods({ clusterState }: ControllerContext, { object }: ServiceRecord): PodRecord[] {
   const selector = Object.entries(object.spec.selector ?? {});
   if (selector.length === 0) return [];
   return [...clusterState.pods.values()].filter((pod) => {
     const set = clusterState.replicaSets.get(`ReplicaSet/${pod.namespace}/${pod.replicaSet}`);
     const labels: Record<string, string> = { ...pod.template.metadata?.labels, 'pod-template-hash': set?.hash ?? '' };
-    return (
-      pod.namespace === object.metadata.namespace &&
-      !isPodRemoved(pod, at, timings) &&
-      selector.every(([key, value]) => labels[key] === value)
-    );
+    return pod.namespace === object.metadata.namespace && selector.every(([key, value]) => labels[key] === value);
   });
 }
 
-/** Whether a Service selects at least one ready pod. */
-export const hasReadyEndpoints = (controller: ControllerContext, service: ServiceRecord, at: number): boolean =>
-  listSelectedPods(controller, service, at).some((pod) => isPodReady(getPodTimeline(pod, controller.timings), at));
+/** Lists the Services in a pod's namespace that the URLs in its environment point to. */
+export function listCallees(controller: ControllerContext, { namespace, template }: PodRecord): Callee[] {
+  return template.spec.containers
+    .flatMap(({ env }) => env ?? [])
+    .flatMap(({ value: url = '' }) => {
+      const host = /^https?:\/\/([a-z0-9-]+)(?::\d+)?$/.exec(url)?.[1];
+      const service = controller.clusterState.services.get(`Service/${namespace}/${host}`);
+      if (service === undefined) return [];
+      // A pod that has been removed may have served earlier requests.
+      const pods = listSelectedPods(controller, service).map((pod) => getPodTimeline(pod, controller.timings));
+      const hasReadyEndpoints = (at: number) => pods.some((pod) => isPodReady(pod, at));
+      return { url, hasReadyEndpoints, traffic: getTraffic(controller, namespace, host) };
+    });
+}
 
 /** Builds the EndpointSlice of a Service, including unready pods. Returns undefined if it has no selector. */
 export function renderEndpointSlice(
@@ -49,7 +54,9 @@ export function renderEndpointSlice(
 ): KubeObject | undefined {
   const { metadata, spec } = service.object;
   if (Object.keys(spec.selector ?? {}).length === 0) return undefined;
-  const pods = listSelectedPods(controller, service, at).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const pods = listSelectedPods(controller, service)
+    .filter((pod) => !isPodRemoved(pod, at, controller.timings))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
   const timelines = pods.map((pod) => getPodTimeline(pod, controller.timings));
   const changedAt = Math.max(
     service.changedAt,
