@@ -146,7 +146,7 @@ test.each([
 
 test('the time limit also applies to discovery and to the review of permissions', async () => {
   let now = 0;
-  const { cluster } = await connectToFakeServer(() => undefined, noTimeouts);
+  const { cluster } = await connectToFakeServer(() => ({ body: '{}' }), noTimeouts);
   const limited = withReadDeadline(cluster, 90, 4000, () => now);
   now = 91_000;
   const skipped = { code: 'Throttled', message: 'skipped: time limit of 90 s reached' };
