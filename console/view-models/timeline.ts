@@ -177,7 +177,7 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
       return detail.ok === true ? 'success' : 'error';
     case 'verification_completed':
       if (isHealthyAgain(String(detail.verdict))) return 'success';
-      return detail.verdict === 'worse' || detail.verdict === 'no_effect' ? 'error' : 'info';
+      return detail.verdict === 'worse' || detail.verdict === 'still_failing' ? 'error' : 'info';
     case 'incident_closed':
     case 'execution_finished':
     case 'alert_stopped':

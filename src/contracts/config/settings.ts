@@ -70,13 +70,13 @@ nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance wind
 
 /** Settings for verifying recovery. */
 export const RecoverySettings = z.strictObject({
-  /** How long the target must stay healthy to count as recovered. */
+  /** For how long nothing may fail before a fix is recovered or looks healthy. */
   stabilityWindowSeconds: z.number().min(1).max(21600),
-  /** Extends that window to this many times the longest gap between failures, up to an hour. */
-  gapFactor: z.number().min(1).max(100),
+  /** How many requests in a row must succeed to confirm a recovery. A failure of 10 % survives 45 once in 100 times. */
+  minRequests: z.int().min(1).max(100_000),
   /** The shortest time between two checks. */
   checkIntervalSeconds: z.int().min(1).max(3600),
-  /** How long to wait for recovery after the last progress. */
+  /** How long a rollout may make no progress before the fix is still failing. */
   deadlineSeconds: z.number().min(1).max(86400),
   /** How long to wait for the alerts to resolve once the target is stable (default 900). 0 goes by evidence alone. */
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
@@ -85,6 +85,9 @@ export const RecoverySettings = z.strictObject({
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
 nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');
+
+/** Covers a five-minute rule window and two Alertmanager group intervals. */
+export const defaultAlertResolveSeconds = 900;
 
 export const DiagnosisSettings = z.strictObject({
   /** Annotations with these key prefixes are removed before objects are analyzed or stored. */

@@ -31,7 +31,7 @@ export const Indicator = z.strictObject({
   /** A noun phrase, such as "the logged requests to Deployment shop/web". */
   name: z.string(),
   resource: Resource.optional(),
-  /** An `alert` and a `trend` have periods of their own, so only their latest measurement must be good. */
+  /** A `trend`, such as the use of memory, has a period of its own, so only its latest measurement must be good. */
   kind: z.enum(['availability', 'cause', 'requests', 'errors', 'metric', 'check', 'alert', 'trend']),
   /**
    * - `affected`: the plan or the fault can reach it.
@@ -40,21 +40,16 @@ export const Indicator = z.strictObject({
    * - `other_fault`: it fails for a reason that the plan is not for.
    */
   relation: z.enum(['affected', 'control', 'neighbor', 'other_fault']),
-  /**
-   * Any indicator withholds a recovery until it is good. An `indirect` one can also show that a fix has helped, and
-   * only a `direct` one can show that it has failed.
-   */
-  evidence: z.enum(['direct', 'indirect', 'weak']),
-  /** The ID of a more direct indicator. This one is ignored while that one is good. */
+  /** Set if it measures the service's work. Only such an indicator can confirm a recovery, and any other can only object. */
+  isWork: z.literal(true).optional(),
+  /** The ID of a more direct indicator. This one is ignored while that one is good or bad. */
   outrankedBy: z.string().optional(),
-  /** For how long after a right fix it can still be bad. */
+  /** For how long after a right fix it can still be bad. A failure in that time only delays the verdict. */
   lagSeconds: z.number().optional(),
   /** By how much the resolution of its source can lengthen a failure or shorten a pause. */
   stepSeconds: z.number().optional(),
   /** How late its source publishes. Its measurements end this long before the present. */
   delaySeconds: z.number().optional(),
-  /** The longest pause of the fault that is known from something other than these measurements. */
-  pauseSeconds: z.number().optional(),
   /** What its reader must remember, such as the usual share of errors. No verdict depends on it. */
   state: Json.optional(),
   /** Oldest first. */
@@ -93,8 +88,6 @@ export const RecoveryEvidence = z.strictObject({
   settings: RecoverySettings,
   /** Set if the symptoms go on until the plan's objects have worked off a queue. */
   hasBacklog: z.literal(true).optional(),
-  /** Set if an earlier fix has ended the symptoms, and this one removes their cause. It must only keep them away. */
-  followsMitigation: z.literal(true).optional(),
   /** Set if the incident has another unfinished fix. A `blocked` one waits for this plan's locks. */
   otherFix: z.enum(['pending', 'blocked']).optional(),
 });
@@ -103,14 +96,30 @@ export type RecoveryEvidence = z.infer<typeof RecoveryEvidence>;
 /** The verdict on a fix. */
 export const Assessment = z.strictObject({
   /** `stopped` is not measured: an approver ended the verification. */
-  verdict: z.enum(['recovered', 'worse', 'pending', 'inconclusive', 'better', 'no_effect', 'stopped']),
-  /** Which of the conditions of `pending`, `inconclusive` or `better` applies. */
+  verdict: z.enum(['pending', 'unverified', 'worse', 'still_failing', 'recovered', 'looks_healthy', 'stopped']),
+  /**
+   * - A `pending` verdict waits for the `rollout`, for the `window` to pass, or only for an `alert` to resolve.
+   * - An `unverified` fix is `unreadable`, `disturbed`, `overdue` or `unmeasured`.
+   * - A fix is `still_failing` because of the `rollout` if that has not ended by its deadline.
+   * - A fix that `looks_healthy` is `confirming` while it can still become `recovered`.
+   * - With `other_fault`, the fix has done its part, and another fault goes on.
+   */
   reason: z
-    .enum(['rollout', 'window', 'alert', 'unreadable', 'disturbed', 'mixed', 'no_symptom', 'partial', 'other_fault'])
+    .enum([
+      'rollout',
+      'window',
+      'alert',
+      'unreadable',
+      'disturbed',
+      'overdue',
+      'unmeasured',
+      'confirming',
+      'other_fault',
+    ])
     .optional(),
   message: z.string(),
-  /** Set if the measurements show that the state before the fix was no worse than the present one. */
-  isRollbackSafe: z.literal(true).optional(),
+  /** How long after the latest check the next verdict is expected if nothing fails. */
+  expectedSeconds: z.number().optional(),
 });
 export type Assessment = z.infer<typeof Assessment>;
 
@@ -153,20 +162,25 @@ nameSchema({ VerificationView }, 'What was measured before and after a fix, and 
 /** An incident shows and exports this many verifications, which keeps it below Lambda's response limit of 6 MB. */
 export const maxVerificationViews = 10;
 
-/** Whether the measurements show that a fix was useless or harmful. */
-export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'no_effect';
+/** Whether a verification goes on, because it has no verdict yet or may still confirm a recovery. */
+export const isStillMeasured = ({ verdict, reason }: Assessment): boolean =>
+  verdict === 'pending' || reason === 'confirming';
+
+/** Whether the measurements show that the symptoms go on after a fix, or are worse. */
+export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'still_failing';
 
 /**
- * Whether a fix has made an object healthy although its requests fail as before. Either the fix is useless, or a second
- * fault hides its effect. Only the next fix can tell.
+ * Whether something speaks for a fix although the service still fails: an indicator that was bad has stayed good. Either
+ * the fix is useless, or a second fault hides its effect. Only the next fix can tell.
  */
 export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict' | 'indicators'>): boolean {
-  const health = indicators.filter(
-    ({ kind, relation, evidence }) => kind === 'availability' && relation === 'affected' && evidence === 'direct',
-  );
-  const timelines = health.map(({ measurements }) => measurements);
-  const wasUnhealthy = timelines.some((items) => items.findLast(({ from }) => from < 0)?.is === 'bad');
-  return verdict === 'no_effect' && wasUnhealthy && timelines.every(hasStayedGood);
+  // An alert or a finding also goes away when its pod is replaced.
+  const hasImproved = ({ kind, relation, measurements }: Indicator) =>
+    relation === 'affected' &&
+    ['availability', 'requests', 'errors', 'check'].includes(kind) &&
+    measurements.findLast(({ from }) => from < 0)?.is === 'bad' &&
+    hasStayedGood(measurements.filter(({ total }) => total !== 0));
+  return verdict === 'still_failing' && indicators.some(hasImproved);
 }
 
 /** A pod that crashes now and then is healthy in between, so the latest measurement alone does not tell. */
@@ -175,17 +189,13 @@ function hasStayedGood(measurements: readonly Measurement[]): boolean {
   return start >= 0 && measurements.slice(start).every(({ is }) => is === 'good');
 }
 
-/** Whether the measurements show that symptoms go on, whatever the fix has done. */
-export const haveSymptomsPersisted = (assessment: Assessment): boolean =>
-  hasFixFailed(assessment) || assessment.reason === 'partial';
-
 /** Whether the symptoms that a fix was for have ended. Another fault may remain. */
 export const haveSymptomsEnded = ({ verdict, reason }: Assessment): boolean =>
-  verdict === 'recovered' || reason === 'other_fault';
+  verdict === 'recovered' || (verdict === 'looks_healthy' && reason !== 'confirming');
 
 /** Says how a fix has failed, if it has. */
 export function getFailureMode(verification: Verification): FailureMode | undefined {
   if (!hasFixFailed(verification)) return undefined;
   const finding = verification.indicators.find(({ kind }) => kind === 'cause')?.measurements.at(-1);
-  return verification.verdict === 'no_effect' || finding?.is === 'bad' ? 'cause_persisted' : 'new_problem';
+  return verification.verdict === 'still_failing' || finding?.is === 'bad' ? 'cause_persisted' : 'new_problem';
 }

@@ -124,7 +124,7 @@ async function listRoutineChanges(store: Store, remediations: readonly Remediati
     if (source.type !== 'submission' || outcome !== 'unverified') continue;
     const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
     const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-    if (plan?.preconditions.length === 0 && verification?.value.reason === 'no_symptom') ids.push(id);
+    if (plan?.preconditions.length === 0 && verification?.value.reason === 'unmeasured') ids.push(id);
   }
   return ids;
 }

@@ -5,7 +5,7 @@ import { type AlertRecord, getAlertState, type Incident } from '../../contracts/
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
-import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
+import { hasFixFailed, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
@@ -200,7 +200,8 @@ function decide(state: State): NextStep {
  */
 function awaitsDisturbedFix({ verifications, alerts, now }: State): boolean {
   const awaitsSource = ({ verdict, reason, startedAt }: Verification) =>
-    (reason === 'unreadable' || verdict === 'pending') && alerts.every(({ receivedAt }) => receivedAt <= startedAt);
+    (reason === 'unreadable' || verdict === 'pending' || reason === 'confirming') &&
+    alerts.every(({ receivedAt }) => receivedAt <= startedAt);
   return verifications
     .filter((item) => isRechecked(item, now) && secondsBetween(item.startedAt, now) < disturbanceGraceSeconds)
     .some((item) => wasDisturbed(item) || awaitsSource(item));
@@ -237,7 +238,7 @@ function decideResolved(state: State): NextStep {
 
 /** Whether a fix failed because of symptoms that persisted after the alerts had resolved. */
 const hasOutlastedAlerts = (verification: Verification, alerts: readonly AlertRecord[]): boolean =>
-  haveSymptomsPersisted(verification) &&
+  hasFixFailed(verification) &&
   verification.rollout.is === 'complete' &&
   alerts.every(({ resolvedAt = '' }) => resolvedAt <= verification.checkedAt);
 

@@ -159,7 +159,7 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
   if (hasEndedSymptom({ outcome }))
     observation.anomalies = findAnomalies(getDuration({ observation }), attempt.durations);
   if (usage) observation.anomalies.push(...findUsageAnomalies(usage));
-  if (verification?.verdict === 'inconclusive' && (verification.reason === 'alert' || verification.reason === 'window'))
+  if (verification?.reason === 'overdue')
     observation.anomalies.push('The target is healthy, but a symptom is not known to have ended.');
   return observation;
 }

@@ -25,9 +25,7 @@ export function hasContributed(
 ): boolean {
   const { verdict, reason, rollout } = verification;
   if (mayBeMasked(verification)) return true;
-  // A fix whose own symptoms ended has its credit already.
-  if (verdict === 'better') return reason === 'partial';
-  return verdict === 'inconclusive' && reason === 'rollout' && rollout.effectAt === undefined;
+  return verdict === 'still_failing' && reason === 'rollout' && rollout.effectAt === undefined;
 }
 
 /**

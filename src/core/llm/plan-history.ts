@@ -112,10 +112,10 @@ function describeWait(proposal: Proposal, history: PlanHistory, sendLogs: boolea
 const verdicts: Record<VerificationView['verdict'], string> = {
   pending: 'Its effect is being measured',
   recovered: 'It ran, and the symptoms ended',
-  better: 'It ran, helped, and was not enough',
-  no_effect: 'It ran and did not help',
+  looks_healthy: 'It ran and nothing fails now, but no measurement confirms a recovery',
+  still_failing: 'It ran, and the service is still failing',
   worse: 'It ran and made things worse',
-  inconclusive: 'It ran, and nothing shows whether it helped',
+  unverified: 'It ran, and nothing shows whether it helped',
   stopped: 'It ran, and an approver stopped its checks',
 };
 

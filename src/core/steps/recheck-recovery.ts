@@ -1,7 +1,7 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
-import { hasFixFailed, haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
+import { hasFixFailed, haveSymptomsEnded, mayBeMasked, type Verification } from '../../contracts/remediation/verification.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { hasFaultReturned } from '../execution/verification/assess.ts';
 import { toRecovered } from '../execution/verification/conclude.ts';
@@ -132,7 +132,7 @@ export const recheckRecovery = defineStep({
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
       // Alerts that resolved before this verdict must not close the incident.
-      const changed = withChanges(context.incident, haveSymptomsPersisted(verification) ? { recurredAt: now } : {});
+      const changed = withChanges(context.incident, hasFixFailed(verification) ? { recurredAt: now } : {});
       // What remains after a fix that has helped is diagnosed again, however late that verdict comes.
       const followUp = async (end: { remediations: Remediation[]; reason: string }) =>
         outcome === 'kept' ? planFollowUp(ports, changed.value, end, undefined) : undefined;
@@ -147,12 +147,14 @@ export const recheckRecovery = defineStep({
 
 /** Returns the outcome that ends the measuring, if there is one. */
 function getLateOutcome(verification: Verification, remediation: Remediation): keyof typeof nextVerdicts | undefined {
-  if (verification.verdict === 'recovered') return 'recovered';
-  if (verification.reason === 'no_symptom') return 'unverified';
-  const hasReturned = awaitsOtherFault(remediation) && haveSymptomsPersisted(verification);
-  if (hasReturned || hasFixFailed(verification)) return 'recurred';
+  const { verdict, reason } = verification;
+  if (haveSymptomsEnded(verification) && reason !== 'other_fault')
+    return verdict === 'recovered' ? 'recovered' : 'looks_healthy';
+  if (reason === 'unmeasured') return 'unverified';
+  if (!hasFixFailed(verification)) return undefined;
+  if (awaitsOtherFault(remediation) || !mayBeMasked(verification)) return 'recurred';
   // Another fix that is under way may still end the other symptoms.
-  return verification.reason === 'partial' && verification.otherFix === undefined ? 'kept' : undefined;
+  return verification.otherFix === undefined ? 'kept' : undefined;
 }
 
 /** Reopens the incident if its problem returns without an alert. The investigation then corrects the verdict. */

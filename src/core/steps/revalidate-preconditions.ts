@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
@@ -12,7 +13,8 @@ import { checkPrecondition } from '../execution/precondition-checks.ts';
 import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
 import { type CheckContext, createCheckContext } from '../execution/verification/context.ts';
 import { startVerification } from '../execution/verification/measure.ts';
-import { defaultAlertResolveSeconds, getStabilityWindow } from '../execution/verification/window.ts';
+import { recurrenceFactor } from '../execution/verification/readers/growth.ts';
+import { maxConfirmSeconds } from '../execution/verification/rule.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -145,7 +147,9 @@ async function mayProblemReturn(
   if (!hasFiringAlerts(incident.value)) return false;
   const recovery = (await settings.read(incident.value.tenant, 'recovery')).value;
   const { alertResolveSeconds = defaultAlertResolveSeconds } = recovery;
-  const window = getStabilityWindow(recovery, proposal.value.plan.verification.longestGapSeconds ?? 0);
+  const { longestGapSeconds = 0 } = proposal.value.plan.verification;
+  const pause = Math.min(recurrenceFactor * longestGapSeconds, maxConfirmSeconds);
+  const window = Math.max(recovery.stabilityWindowSeconds, pause);
   const lag = (await findFiringAlert(store, incident.value)) ? alertResolveSeconds : 0;
   return secondsBetween(remediation.value.quietSince ?? now, now) < window + lag;
 }

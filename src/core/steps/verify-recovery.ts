@@ -1,8 +1,9 @@
 import { describeStopRequest } from '../../contracts/incidents/control.ts';
 import type { StopRequest } from '../../contracts/remediation/remediation.ts';
 import {
+  hasFixFailed,
   haveSymptomsEnded,
-  haveSymptomsPersisted,
+  isStillMeasured,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
@@ -75,13 +76,13 @@ export const verifyRecovery = defineStep({
       const readingWrites = await buildReadingWrites(store, context.incident.value, reading);
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
-      if (verdict === 'pending') {
+      if (isStillMeasured(verification)) {
         const writes = [
           updateItem(schemas.verification, stored, verification),
           ...(await buildRemediationUpdate(store, context, now, { reason: message })),
           ...readingWrites,
         ];
-        if (verification.reason === 'alert' && !proposal.hasReleasedLocks)
+        if ((verification.reason === 'alert' || verification.reason === 'confirming') && !proposal.hasReleasedLocks)
           writes.push(
             updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, hasReleasedLocks: true }),
           );
@@ -93,11 +94,11 @@ export const verifyRecovery = defineStep({
       const writes = [
         updateItem(schemas.verification, stored, mayRecover ? scheduleRecheck(verification, now) : verification),
       ];
-      if (!haveSymptomsEnded(verification) && verification.reason !== 'no_symptom')
+      if (!haveSymptomsEnded(verification) && verification.reason !== 'unmeasured')
         writes.push(...(await buildSuspension(store, proposal)));
       // An alert also resolves when its pod is replaced, which must not close an incident that goes on.
       const hasOutlastedAlerts =
-        haveSymptomsPersisted(verification) &&
+        hasFixFailed(verification) &&
         conclusion.next === 'close' &&
         conclusion.update.outcome === 'kept' &&
         context.incident.value.alerts > 0 &&
@@ -140,7 +141,12 @@ async function buildStop(
   return {
     output: { verdict: isKept ? 'close' : 'roll_back', waitSeconds: 1 },
     writes: [
-      updateItem(schemas.verification, stored, { ...stored.value, ...result, reason: undefined }),
+      updateItem(schemas.verification, stored, {
+        ...stored.value,
+        ...result,
+        reason: undefined,
+        expectedSeconds: undefined,
+      }),
       ...(await buildRemediationUpdate(store, context, now, update)),
     ],
     log: [buildSystemEntry('verify-recovery', now, 'verification_completed', context.proposal.value.id, result)],

@@ -4,8 +4,9 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import {
+  hasFixFailed,
   haveSymptomsEnded,
-  haveSymptomsPersisted,
+  isStillMeasured,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { toRecovered } from '../execution/verification/conclude.ts';
@@ -103,7 +104,7 @@ async function checkFix(ports: StepPorts<typeof id>, input: Input): Promise<Outp
     if (!isStillClosed(context.incident.value, input)) return { output: none };
     const writes = [updateItem(schemas.verification, await requireVerification(store, proposal), verification)];
     const { verdict, message } = verification;
-    if (verdict === 'pending')
+    if (isStillMeasured(verification))
       return { output: { verdict: 'continue', waitSeconds: getCheckInterval(proposal.plan, verification) }, writes };
     const remediation = { ...context.remediation.value, ...toOutcome(proposal.plan, verification) };
     const detail = { verdict, message, checks: verification.checks };
@@ -122,5 +123,5 @@ async function checkFix(ports: StepPorts<typeof id>, input: Input): Promise<Outp
 /** Whatever the verdict, the change stays. */
 function toOutcome(plan: Plan, verification: Verification): Partial<Remediation> {
   if (haveSymptomsEnded(verification)) return toRecovered(plan, verification);
-  return { outcome: haveSymptomsPersisted(verification) ? 'kept' : 'unverified', reason: verification.message };
+  return { outcome: hasFixFailed(verification) ? 'kept' : 'unverified', reason: verification.message };
 }

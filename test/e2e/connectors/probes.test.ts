@@ -167,7 +167,7 @@ async function setUpStack() {
     { name: 'cache', container: 'cache' },
   ];
   writeFileSync(manifest, JSON.stringify({ services }));
-  const recovery = { stabilityWindowSeconds: 1, gapFactor: 1, checkIntervalSeconds: 1, deadlineSeconds: 200 };
+  const recovery = { stabilityWindowSeconds: 1, minRequests: 1, checkIntervalSeconds: 1, deadlineSeconds: 200 };
   writeFileSync(join(config, 'recovery.json'), JSON.stringify(recovery));
   return { docker, llm, data, config, manifest, run: (...args: string[]) => spawnCli(['--data', data, ...args]) };
 }

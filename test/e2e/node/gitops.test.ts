@@ -134,7 +134,7 @@ async function startServers(): Promise<void> {
     checkIntervalSeconds: 2,
     alertResolveSeconds: 0,
     watchSeconds: 0,
-    gapFactor: 1,
+    minRequests: 1,
   });
   await changeSetting(api, 'history', { intervalSeconds: 10 });
   credentials = JSON.parse(

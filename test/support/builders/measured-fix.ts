@@ -43,7 +43,7 @@ export interface FixOptions {
 
 export const recoverySettings: RecoverySettings = {
   stabilityWindowSeconds: 60,
-  gapFactor: 2,
+  minRequests: 45,
   checkIntervalSeconds: 5,
   deadlineSeconds: 600,
 };

@@ -19,7 +19,7 @@ export function writeFastConfig(
       // Most tests never resolve their alert.
       alertResolveSeconds: 0,
       watchSeconds: 0,
-      gapFactor: 1,
+      minRequests: 1,
       checkIntervalSeconds: 1,
       deadlineSeconds: 600,
       ...overrides.recovery,

@@ -57,7 +57,7 @@ async function addRecords(server: ServerProcess): Promise<void> {
   // Short waits keep the recording and the test that continues it short.
   const edits: Partial<Record<SettingName, object>> = {
     workflow: { groupWaitSeconds: 1 },
-    recovery: { stabilityWindowSeconds: 2, gapFactor: 1, checkIntervalSeconds: 1 },
+    recovery: { stabilityWindowSeconds: 2, minRequests: 1, checkIntervalSeconds: 1 },
   };
   for (const setting of SettingName.options) {
     const saved = await server.get<{ document: object }>(`/api/v1/settings/${setting}`);

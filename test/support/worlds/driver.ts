@@ -1,6 +1,7 @@
 // Joins the worlds to the code under test, as the steps `verify-recovery` and `recheck-recovery` call it.
 
-import { haveSymptomsPersisted, Verification } from '../../../src/contracts/remediation/verification.ts';
+import { haveSymptomsEnded, isStillMeasured } from '../../../src/contracts/remediation/verification.ts';
+import { hasFixFailed, Verification } from '../../../src/contracts/remediation/verification.ts';
 import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
@@ -20,10 +21,11 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
 
   /** Acts on the latest verdict, and returns whether measuring goes on. */
   function conclude(): boolean {
-    if (record.recheckUntil !== undefined) return record.verdict !== 'recovered' && !haveSymptomsPersisted(record);
-    if (record.verdict === 'pending') return true;
+    if (record.recheckUntil !== undefined)
+      return !hasFixFailed(record) && (!haveSymptomsEnded(record) || record.reason === 'other_fault');
+    if (isStillMeasured(record)) return true;
     const conclusion = concludeVerification(proposal.plan, record);
-    const asksHuman = conclusion.next === 'confirm' || record.verdict === 'inconclusive';
+    const asksHuman = conclusion.next === 'confirm' || record.verdict === 'unverified';
     if (conclusion.next === 'roll_back') action = 'roll_back';
     else action = asksHuman ? 'ask' : 'keep';
     if (conclusion.next !== 'close' || !conclusion.mayRecover) return false;
@@ -40,7 +42,6 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
     }
     const goesOn = conclude();
     const { verdict, message } = record;
-    if (verdict === 'stopped') throw new Error('The verification was stopped, but a world has no approver.');
     const waitSeconds = Math.min(
       getTimeUntilCheck(record, now),
       action === 'wait' ? getWakeInterval(record) : Infinity,

@@ -1,5 +1,6 @@
 // Runs a responder in a world, on a virtual clock.
 
+import type { Assessment } from '../../../src/contracts/remediation/verification.ts';
 import { join } from 'node:path';
 import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import type { verifierPorts } from '../../../src/contracts/deployment/wiring.ts';
@@ -22,7 +23,7 @@ type WorldPorts = Pick<Ports, (typeof verifierPorts)[number]>;
 
 /** What a responder says and does after one check. */
 export interface Answer {
-  verdict: 'pending' | 'recovered' | 'worse' | 'inconclusive' | 'better' | 'no_effect';
+  verdict: Assessment['verdict'];
   action: 'wait' | 'keep' | 'ask' | 'roll_back';
   message: string;
   /** The time until the next check, or undefined if measuring has ended. */

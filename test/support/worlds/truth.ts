@@ -1,5 +1,6 @@
 // What really happens in a world, whether or not a source reports it.
 
+import { requestsPerMinute } from './world.ts';
 import { createSeededRandom } from '../random.ts';
 import { isDuring, never, type Span, type World } from './world.ts';
 
@@ -19,10 +20,9 @@ export interface Request {
 /** A partial fix leaves this part of the failures. */
 export const partialFactor = 1 / 3;
 const secondFaultShare = 0.2;
-const goldenRatio = (Math.sqrt(5) - 1) / 2;
 
-function isActive({ fault, chance }: World, time: number): boolean {
-  if (chance) return chance.bursts.some((burst) => isDuring(burst, time));
+function isActive({ fault }: World, time: number): boolean {
+  if (fault.pattern === 'bursts') return fault.bursts.some((burst) => isDuring(burst, time));
   if (!isDuring(fault, time)) return false;
   if (fault.pattern !== 'intermittent') return true;
   return (time - fault.from + fault.phaseSeconds) % (fault.activeSeconds + fault.pauseSeconds) < fault.activeSeconds;
@@ -85,28 +85,31 @@ function getFailedShare(world: World, service: Service, time: number): number {
   return hasSecondFault ? share + (1 - share) * secondFaultShare : share;
 }
 
-/** Returns the seconds between two requests to a service. */
-export const getRequestInterval = ({ traffic }: World): number => (traffic === 'little' ? 10 : 1);
-
-/**
- * Lists the requests that a service answered in a period. Unless the world leaves them to chance, the failures follow the golden
- * ratio, which spreads them irregularly, but without the long streaks of luck that would make the right verdict a
- * matter of chance.
- */
+/** Lists the requests that a service answered in a period. Each fails by chance. */
 export function listRequests(world: World, service: Service, { from, to }: Span): Request[] {
   if (world.traffic === 'none') return [];
-  const interval = getRequestInterval(world);
+  const interval = 60 / requestsPerMinute[world.traffic];
   const end = world.traffic === 'stops' ? Math.min(0, to) : to;
   const requests: Request[] = [];
   for (let number = Math.ceil(from / interval); number * interval < end; number++) {
     const at = number * interval;
     if (service === 'cart' && findServing(world, at) === undefined) continue;
-    const position = world.chance
-      ? createSeededRandom(world.chance.seed + number).next()
-      : (number + world.fault.from) * goldenRatio;
-    requests.push({ at, hasFailed: position - Math.floor(position) < getFailedShare(world, service, at) });
+    // A request that fails in `cart` fails in its caller too.
+    const draw = drawNumber(world.seed + (service === 'search' ? 1 : 0), number);
+    requests.push({ at, hasFailed: draw < getFailedShare(world, service, at) });
   }
   return requests;
+}
+
+/** Returns a number from 0 to 1 that depends only on its arguments, so that every source sees the same requests. */
+function drawNumber(seed: number, index: number): number {
+  let hash = seed;
+  for (const value of [index, seed, index]) {
+    hash = Math.imul(hash ^ value, 0x9e3779b1);
+    hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b);
+    hash ^= hash >>> 13;
+  }
+  return (hash >>> 0) / 2 ** 32;
 }
 
 /** Counts the requests that a service answered in a period. */
@@ -115,16 +118,6 @@ export function countRequests(world: World, service: Service, span: Span): { tot
   return { total: requests.length, failed: requests.filter(({ hasFailed }) => hasFailed).length };
 }
 
-/** Lists when a fault or the fix has failed requests to a service. */
-export const listFailures = (world: World, service: Service, span: Span): number[] =>
-  listRequests({ ...world, usualShare: 0, burst: undefined }, service, span).flatMap(({ at, hasFailed }) =>
-    hasFailed ? at : [],
-  );
-
-/** Lists the seconds between consecutive times. */
-export const listPauses = (times: readonly number[]): number[] =>
-  times.slice(1).map((at, index) => at - (times[index] ?? at));
-
 /** Whether the fix makes things worse. */
 export const isHarmful = ({ fix }: World): boolean => fix.effect === 'breaks-requests' || fix.effect === 'crashes';
 
@@ -132,17 +125,13 @@ export const isHarmful = ({ fix }: World): boolean => fix.effect === 'breaks-req
 export const keepsCrashing = ({ fault, fix }: World): boolean =>
   fix.effect === 'crashes' || (fix.effect === 'useless' && fault.symptom === 'crashes');
 
-/** Returns from when the fix is in effect and nothing is wrong, apart from a burst. */
-export function getRecoveryTime(world: World): number {
-  const { fault, fix } = world;
-  if (isHarmful(world) || fault.pattern === 'double') return never;
-  return fix.effect === 'right' ? fix.readyAt : Math.max(fix.readyAt, fault.to);
-}
+/** Whether the fix ends all that is wrong. */
+export const isRight = ({ fault, fix }: World): boolean => fix.effect === 'right' && fault.pattern !== 'double';
 
 /** Returns when the alert resolves. An alert on requests also does so when there are no more of them. */
 export function getResolveTime(world: World): number {
   const { alert, fix, traffic } = world;
   if (alert === undefined) return never;
   if (alert.watches === 'pods') return keepsCrashing(world) ? never : fix.readyAt + alert.lagSeconds;
-  return (traffic === 'stops' ? 0 : getRecoveryTime(world)) + alert.lagSeconds;
+  return (traffic === 'stops' ? 0 : isRight(world) ? fix.readyAt : never) + alert.lagSeconds;
 }

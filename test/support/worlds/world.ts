@@ -11,12 +11,14 @@ export interface Span {
 /** What is wrong with the service `cart`. Its caller `web` fails with it, and `search` is a bystander. */
 export type Fault = Span & {
   symptom: 'requests' | 'crashes';
-  /** The share of the requests that fail while the fault is active. */
+  /** The chance that a request fails while the fault is active. */
   share: number;
 } & (
-    | { pattern: 'steady' | 'self-ending' }
+    | { pattern: 'steady' }
     /** `web` has a second fault, which no fix of `cart` ends. */
     | { pattern: 'double' }
+    /** Its bursts and pauses have random lengths. */
+    | { pattern: 'bursts'; bursts: Span[] }
     | { pattern: 'intermittent'; activeSeconds: number; pauseSeconds: number; phaseSeconds: number }
   );
 
@@ -35,13 +37,16 @@ export interface Outage extends Span {
   mode: 'timeout' | 'empty' | 'nonsense';
 }
 
+/** The requests a minute in each class of traffic. Traffic that `stops` does so when the fix is applied. */
+export const requestsPerMinute = { busy: 240, much: 60, little: 6, stops: 60, none: 0 };
+export type Traffic = keyof typeof requestsPerMinute;
+
 /** Everything that happens around one fix. */
 export interface World {
   platform: 'kubernetes' | 'lambda' | 'ecs';
   fault: Fault;
   fix: Fix;
-  /** Traffic that `stops` is high until the fix is applied. */
-  traffic: 'much' | 'little' | 'none' | 'stops';
+  traffic: Traffic;
   /** The share of the requests that have always failed. */
   usualShare: number;
   hasAccessLogs: boolean;
@@ -56,8 +61,8 @@ export interface World {
   clockError: (Span & { seconds: number }) | undefined;
   /** How far into a minute of CloudWatch the fix is applied. */
   secondOfMinute: number;
-  /** If set, each request fails by chance, and the fault is active only in these bursts. */
-  chance?: { seed: number; bursts: Span[] };
+  /** Decides which requests fail. */
+  seed: number;
 }
 
 /** The end of a period that does not end. */
@@ -76,7 +81,7 @@ export function generateWorld(seed: number, index: number): World {
   const hasCrashes = fault.symptom === 'crashes';
   const hasAccessLogs = isCluster && random.chance(0.7);
   const hasMetrics = !isCluster || random.chance(0.7);
-  const watches = hasCrashes && random.chance(0.7) ? 'pods' : 'requests';
+  const watches = random.chance(hasCrashes ? 0.7 : 0.4) ? 'pods' : 'requests';
   const sources: Outage['source'][] = ['api'];
   if (hasMetrics) sources.push('metrics', 'metrics');
   if (hasAccessLogs) sources.push('logs');
@@ -84,11 +89,11 @@ export function generateWorld(seed: number, index: number): World {
     platform,
     fault,
     fix: generateFix(random, platform, fault),
-    traffic: random.pick(['much', 'much', 'much', 'much', 'little', 'little', watches === 'pods' ? 'none' : 'stops']),
+    traffic: random.pick(['busy', 'much', 'little', watches === 'pods' ? 'none' : 'stops']),
     usualShare: random.pick([0, 0, 0.01]),
     hasAccessLogs,
     metrics: hasMetrics ? { lagSeconds: random.pick(isCluster ? [0, 0, 15, 45] : [0, 60, 120]) } : undefined,
-    alert: random.chance(0.7) ? { watches, lagSeconds: random.pick([15, 60, 240]) } : undefined,
+    alert: random.chance(0.5) ? { watches, lagSeconds: random.pick([15, 60, 240]) } : undefined,
     outage: random.chance(0.25) ? generateOutage(random, random.pick(sources)) : undefined,
     burst: random.chance(0.2) ? generateSpan(random, [15, 30, 30, 120]) : undefined,
     downtime: random.chance(0.08) ? generateSpan(random, [45, 200, 900]) : undefined,
@@ -96,39 +101,14 @@ export function generateWorld(seed: number, index: number): World {
       ? { ...generateSpan(random, [60, 200]), seconds: random.pick([-300, 90, 3600]) }
       : undefined,
     secondOfMinute: random.below(60),
-  };
-}
-
-/**
- * Generates a world in which a useless fix meets a random fault, and only counted requests can show that. An even index
- * has bursts and pauses of exponential length, and an odd one fails 5 % of the requests all the time.
- */
-export function generateRandomWorld(seed: number, index: number): World {
-  const random = createSeededRandom(createSeededRandom(seed).below(2 ** 32) + index);
-  const fault = { symptom: 'requests', pattern: 'steady', from: -240 - random.below(600), to: never } as const;
-  const hasBursts = index % 2 === 0;
-  return {
-    platform: 'kubernetes',
-    fault: { ...fault, share: hasBursts ? 0.6 : 0.05 },
-    fix: { effect: 'useless', isRestore: false, strategy: 'RollingUpdate', readyAt: 5 },
-    chance: { seed: random.below(2 ** 32), bursts: hasBursts ? generateBursts(random, fault.from) : [fault] },
-    traffic: 'much',
-    usualShare: 0,
-    hasAccessLogs: false,
-    metrics: { lagSeconds: 0 },
-    alert: undefined,
-    outage: undefined,
-    burst: undefined,
-    downtime: undefined,
-    clockError: undefined,
-    secondOfMinute: 0,
+    seed: random.below(2 ** 32),
   };
 }
 
 function generateBursts(random: Random, start: number): Span[] {
   const drawSeconds = (mean: number) => -mean * Math.log(1 - random.next());
   const bursts: Span[] = [];
-  for (let from = start; from < 3600; ) {
+  for (let from = start; from < 2 * 3600; ) {
     const to = from + drawSeconds(20);
     bursts.push({ from, to });
     from = to + drawSeconds(40);
@@ -142,22 +122,22 @@ function generateSpan(random: Random, lengths: readonly number[]): Span {
 }
 
 function generateFault(random: Random, platform: World['platform']): Fault {
-  const pattern = random.pick(['steady', 'steady', 'steady', 'intermittent', 'intermittent', 'self-ending', 'double']);
+  const pattern = random.pick(['steady', 'steady', 'steady', 'bursts', 'bursts', 'intermittent', 'double'] as const);
   const mayCrash = platform === 'kubernetes' || (platform === 'ecs' && pattern !== 'intermittent');
-  const symptom = mayCrash && pattern !== 'self-ending' && random.chance(0.4) ? 'crashes' : 'requests';
-  const share = symptom === 'crashes' ? 1 : random.pick([0.3, 0.5, 0.7, 1]);
+  const symptom = mayCrash && pattern !== 'bursts' && random.chance(0.3) ? 'crashes' : 'requests';
+  const share = symptom === 'crashes' ? 1 : random.pick(pattern === 'steady' ? [0.05, 0.1, 0.3, 0.5, 1] : [0.3, 0.6, 1]);
   const fault = { symptom, share, from: -240 - random.below(600), to: never } as const;
-  if (pattern === 'self-ending') return { ...fault, pattern, to: random.below(240) - 60 };
-  if (pattern !== 'intermittent') return { ...fault, pattern: pattern === 'double' ? pattern : 'steady' };
+  if (pattern === 'bursts') return { ...fault, pattern, bursts: generateBursts(random, fault.from) };
+  if (pattern !== 'intermittent') return { ...fault, pattern };
   const [activeSeconds, pauseSeconds] = [random.pick([20, 40]), random.pick([25, 50, 100, 170])];
   return { ...fault, pattern, activeSeconds, pauseSeconds, phaseSeconds: random.below(activeSeconds + pauseSeconds) };
 }
 
 function generateFix(random: Random, platform: World['platform'], fault: Fault): Fix {
-  const effects: Fix['effect'][] = ['right', 'right', 'right', 'right', 'partial', 'useless', 'useless'];
+  const effects: Fix['effect'][] = ['right', 'right', 'right', 'partial', 'useless', 'useless', 'useless', 'useless'];
   // A fix can do clear harm only if much of the service still works.
   if (fault.share <= 0.5 || (fault.pattern === 'intermittent' && fault.symptom === 'crashes'))
-    effects.push('breaks-requests', 'breaks-requests', platform === 'lambda' ? 'breaks-requests' : 'crashes');
+    effects.push('breaks-requests', platform === 'lambda' ? 'breaks-requests' : 'crashes');
   return {
     effect: random.pick(effects),
     isRestore: random.chance(0.5),

@@ -15,7 +15,7 @@ const listRows = (...indicators: Partial<Indicator>[]) =>
     indicators: indicators.map((fields) => ({ ...defaults, measurements: [], ...fields })),
     rollout: { is: 'complete', effectAt: 10, waitedSeconds: 60 },
     elapsedSeconds: 70,
-    settings: { stabilityWindowSeconds: 60, gapFactor: 2, checkIntervalSeconds: 5, deadlineSeconds: 600 },
+    settings: { stabilityWindowSeconds: 60, minRequests: 45, checkIntervalSeconds: 5, deadlineSeconds: 600 },
   });
 const count = (from: number, to: number, total: number, value = 0): Measurement => ({
   from,

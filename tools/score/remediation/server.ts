@@ -10,7 +10,7 @@ import { pollUntil } from '../../k8s/poll.ts';
 /** Only waiting times and the number of approvers differ from the default configuration. */
 const settings = {
   workflow: { groupWaitSeconds: 0, approvals: { low: 1, medium: 1, high: 1, critical: 1 } },
-  recovery: { stabilityWindowSeconds: 4, gapFactor: 1, checkIntervalSeconds: 4 },
+  recovery: { stabilityWindowSeconds: 4, minRequests: 1, checkIntervalSeconds: 4 },
 };
 
 /** An alert as Alertmanager sends it. It is resolved if it has an end. */

@@ -1,139 +1,146 @@
-// Gives every verdict on a fix. docs/concepts/verification.md has these rules as a table.
+// Gives every verdict on a fix. docs/concepts/verification.md has the same rows in the same order.
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import { findDisturbance, lingeringSeconds } from './controls.ts';
 import {
-  canSpeakForFix,
-  type Groups,
-  groupTrends,
-  hasEnded,
-  hasRecoveredRequests,
+  type Course,
+  getStateSeconds,
+  isDraining,
   isFailing,
-  isHopeful,
-  isLagging,
-  isUnsettled,
-  isWorse,
-  provesRecovery,
-} from './groups.ts';
-import { describeImprovement, describeProblems, describeRecovery, describeWindow } from './messages.ts';
-import { isRollbackSafe } from './rollback-safety.ts';
+  isQuiet,
+  listCourses,
+  wasBad,
+  wasGood,
+} from './course.ts';
+import { showsHarm } from './harm.ts';
+import { describeDisturbance, describeHealth, describeProblems, describeRecovery, describeWait } from './messages.ts';
+import { getRemainingSeconds, hasPassed, listRunsToConfirm, maxConfirmSeconds } from './rule.ts';
 import { selectLastRun, sumSeconds } from './timeline.ts';
-import { hasOwnPeriod, type Trend } from './trend.ts';
-import { defaultAlertResolveSeconds, getWindow, patience } from './window.ts';
+
+/** A source counts as lost after this long. New pods can need two scrapes before their requests are reported. */
+const lostSeconds = 120;
 
 /** Judges a fix by its measurements. It is pure, so the evidence in an exported incident gives the same verdict again. */
 export function assess(evidence: RecoveryEvidence): Assessment {
-  const groups = groupTrends(evidence);
-  if (evidence.rollout.is === 'complete' && groups.notPassed.length === 0) return assessHealth(groups, evidence);
-  const failing = groups.affected.filter((trend) => isFailing(trend, evidence));
-  const assessment = failing.length > 0 ? assessFailure(failing, groups, evidence) : undefined;
-  return assessment ?? assessWait(groups, evidence);
-}
+  const { rollout, elapsedSeconds } = evidence;
+  const disturbance = findDisturbance(evidence);
+  const isDisturbed = disturbance !== undefined && elapsedSeconds - disturbance.endedAt < lingeringSeconds;
+  const courses = listCourses(evidence, isDisturbed ? 0 : disturbance?.endedAt);
+  const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
+  const harmed = affected.filter((course) => showsHarm(course, rollout));
+  const failing = listFailing(affected, evidence);
+  const isOverdue = rollout.is === 'running' && rollout.waitedSeconds >= getDeadline(evidence);
 
-/** Rows 1 to 3: every indicator has been good for the whole window. */
-function assessHealth({ affected, otherFaults }: Groups, evidence: RecoveryEvidence): Assessment {
-  const ended = affected.filter(provesRecovery);
-  if (ended.length === 0 && !evidence.followsMitigation)
-    return inconclusive('no_symptom', 'nothing that was measured showed the problem before the plan ran');
-  if (otherFaults.length === 0) return { verdict: 'recovered', message: describeRecovery(ended, affected, evidence) };
-  const message = `The symptoms that this fix was for have ended, but ${describeProblems(otherFaults)}.`;
-  return { verdict: 'better', reason: 'other_fault', message };
-}
-
-/** Rows 4 to 13: some indicators are failing. Returns undefined while another one is unsettled. */
-function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvidence): Assessment | undefined {
-  const { affected, unknown, disturbed, otherFaults } = groups;
-  const { rollout, otherFix } = evidence;
-  const problems =
-    unknown.length > 0 ? `${describeProblems(failing)}; ${describeProblems(unknown)}` : describeProblems(failing);
-  if (disturbed.length > 0)
-    return inconclusive(
-      'disturbed',
-      `${problems}. The cause may lie elsewhere, because ${describeProblems(disturbed)}`,
-    );
-  if (unknown.some(canSpeakForFix)) return inconclusive('unreadable', problems);
-  if (rollout.is === 'running') return inconclusive('rollout', `${problems}, and the rollout has not ended`);
-
-  const succeeding = affected.find(hasRecoveredRequests);
-  // A busy machine raises a metric such as latency again, and need not make any control fail.
-  if (succeeding && failing.every(({ indicator, hasRelapsed }) => indicator.kind === 'metric' && hasRelapsed))
-    return inconclusive('mixed', `${problems}, although ${succeeding.indicator.name} got better after the fix`);
-
-  const hopeful = affected.filter((trend) => isHopeful(trend, evidence));
-  const message = `Not recovered: ${problems}.`;
-  // A verdict that can undo the fix needs every read.
-  const reject = (verdict: 'worse' | 'no_effect'): Assessment =>
-    unknown.length > 0
-      ? inconclusive('unreadable', problems)
-      : { verdict, message, ...(isRollbackSafe(affected, evidence) && { isRollbackSafe: true }) };
-  if (failing.some((trend) => isWorse(trend, affected))) {
-    const [improved] = hopeful;
-    if (improved)
-      return inconclusive('mixed', `${problems}, although ${improved.indicator.name} got better after the fix`);
-    const symptoms = affected.filter(({ before, indicator }) => before === 'bad' && indicator.evidence === 'direct');
-    if (symptoms[0] && symptoms.every((trend) => isLagging(trend, evidence)))
-      return inconclusive('mixed', `${problems}, and ${symptoms[0].indicator.name} cannot show the fix yet`);
-    return reject('worse');
+  const unread = affected.filter((course) => course.now === 'unknown' && !wasGood(course));
+  if (unread.length > 0) return wait(unread, evidence);
+  if (harmed.length + failing.length > 0) {
+    const problems = describeProblems([...harmed, ...failing]);
+    if (isDisturbed) return notVerified('disturbed', `${problems}. ${describeDisturbance(disturbance)}`);
+    if (harmed.length > 0) return { verdict: 'worse', message: `Worse: ${problems}.` };
+    return { verdict: 'still_failing', message: `Still failing: ${problems}.` };
   }
-  if (affected.some((trend) => !failing.includes(trend) && isUnsettled(trend, evidence))) return undefined;
-  // Until a rollout is complete, a smaller failure may be due to the old pods, and a pause to a restart.
-  const lasting = rollout.is === 'complete' ? hopeful : hopeful.filter(({ hasPassed }) => hasPassed);
-  const helped = lasting.find((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
-  if (helped) return { verdict: 'better', reason: 'partial', message: `${message} ${describeImprovement(helped)}` };
-  if (otherFaults.length > 0 || otherFix !== undefined) return { verdict: 'better', reason: 'partial', message };
-  return reject('no_effect');
+  if (rollout.is === 'complete') return assessHealth(courses, evidence);
+  const notGood = affected.filter(({ now }) => now !== 'good');
+  if (!isOverdue || notGood.some(({ now }) => now === 'unknown')) return wait(notGood, evidence);
+  const problems = `the rollout has not ended in time, and ${describeProblems(notGood)}`;
+  if (isDisturbed) return notVerified('disturbed', `${problems}. ${describeDisturbance(disturbance)}`);
+  return { verdict: 'still_failing', reason: 'rollout', message: `Still failing: ${problems}.` };
 }
 
-/** Rows 14 to 17: nothing shows yet that the fix has worked or failed. */
-function assessWait({ notPassed }: Groups, evidence: RecoveryEvidence): Assessment {
-  const { rollout, settings, otherFix } = evidence;
-  const { deadlineSeconds, alertResolveSeconds = defaultAlertResolveSeconds } = settings;
-  const window = getWindow(evidence);
-  const notGood = notPassed.filter(showsProblem);
-  const waitUpTo = (seconds: number, reason: Assessment['reason'], trends: Trend[]): Assessment =>
-    rollout.waitedSeconds >= seconds
-      ? inconclusive(reason, describeProblems(trends))
-      : { verdict: 'pending', reason, message: `Not recovered yet: ${describeProblems(trends)}.` };
-
-  const lost = notPassed.filter(({ after }) => sumSeconds(selectLastRun(after, 'unknown')) >= patience.unknown);
-  if (lost.length > 0) return waitUpTo(patience.unknown, 'unreadable', lost);
-  if (rollout.is !== 'complete')
-    return waitUpTo(Math.max(deadlineSeconds, rollout.deadlineSeconds ?? 0), 'rollout', notGood);
-  if (notPassed.every(({ indicator, after }) => indicator.kind === 'alert' && after.at(-1)?.is === 'bad')) {
-    // The plan that waits for this one may be what ends the alert.
-    if (otherFix === 'blocked' || rollout.waitedSeconds >= window + alertResolveSeconds)
-      return inconclusive('alert', describeProblems(notPassed));
-    return { verdict: 'pending', reason: 'alert', message: `Checks pass; ${describeProblems(notPassed)}.` };
-  }
-
-  const deadline = window + Math.max(deadlineSeconds, alertResolveSeconds, rollout.deadlineSeconds ?? 0);
-  const problems = notGood.filter(({ indicator }) => !hasOwnPeriod(indicator));
-  if (problems.length > 0) return waitUpTo(deadline, 'window', problems);
-  const filling = notPassed.filter(({ after, goodSeconds }) => after.at(-1)?.is === 'good' && goodSeconds < window);
-  // A window that began in time may end after the deadline.
-  const isLate = filling.some(({ goodSeconds }) => rollout.waitedSeconds - goodSeconds >= deadline);
-  if (filling.length === 0 || isLate) return waitUpTo(deadline, 'window', notPassed);
-  return { verdict: 'pending', reason: 'window', message: describeWindow(filling, evidence) };
+function listFailing(affected: readonly Course[], evidence: RecoveryEvidence): Course[] {
+  const { rollout, hasBacklog } = evidence;
+  if (rollout.is === 'running') return [];
+  // A rollout that has stalled or failed has had its time already.
+  if (rollout.is !== 'complete') return affected.filter(({ now }) => now === 'bad');
+  const isWorkingOff = hasBacklog && (rollout.waitedSeconds < getDeadline(evidence) || affected.some(isDraining));
+  return affected.filter((course) => isFailing(course) && (!isWorkingOff || course.indicator.kind === 'availability'));
 }
 
-/** A moment without requests between two failures must not read as a check that passes. */
-const showsProblem = ({ after, change }: Trend): boolean =>
-  (change !== undefined && change !== 'ended' && change !== 'paused') || (after.at(-1)?.is ?? 'good') !== 'good';
+const getDeadline = ({ settings, rollout }: RecoveryEvidence): number =>
+  Math.max(settings.deadlineSeconds, rollout.deadlineSeconds ?? 0);
 
-const inconclusive = (reason: Assessment['reason'], problems: string): Assessment => ({
-  verdict: 'inconclusive',
+/** The last two rows: the rollout is complete, and nothing is failing. */
+function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): Assessment {
+  const { rollout, settings } = evidence;
+  const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
+  if (affected.length === 0) return notVerified('unmeasured', 'nothing measures the result of this plan');
+  const neighbors = courses.filter((course) => course.indicator.relation === 'neighbor' && !wasBad(course));
+  const doubts = [...affected, ...neighbors].filter((course) => !isQuiet(course, settings.stabilityWindowSeconds));
+  const [run] = listRunsToConfirm(affected, settings);
+  const [otherFault] = courses.filter(({ indicator, now }) => indicator.relation === 'other_fault' && now === 'bad');
+  const conclude = (verdict: 'recovered' | 'looks_healthy', message: string): Assessment =>
+    otherFault
+      ? { verdict, reason: 'other_fault', message: `${message} However, ${describeProblems([otherFault])}.` }
+      : { verdict, message };
+
+  // A source that never showed the fault cannot object by being unreadable.
+  const objections = doubts.filter(({ now }) => now !== 'unknown');
+  if (run && hasPassed(run) && objections.length === 0) return conclude('recovered', describeRecovery(run));
+
+  // A leak that may return, but has not, is a reason to measure on. It is no failure.
+  const trends = doubts.filter(({ indicator, now }) => indicator.kind === 'trend' && now === 'pending');
+  const problems = doubts.filter((course) => !trends.includes(course));
+  if (problems.length > 0 || rollout.waitedSeconds < settings.stabilityWindowSeconds) return wait(problems, evidence);
+  const canStillPass = (run !== undefined || trends.length > 0) && rollout.waitedSeconds < maxConfirmSeconds;
+  const message = describeHealth(run, trends[0], canStillPass);
+  if (!canStillPass) return conclude('looks_healthy', message);
+  const expectedSeconds = run && trends.length === 0 ? toWholeSeconds(getRemainingSeconds(run)) : undefined;
+  return { verdict: 'looks_healthy', reason: 'confirming', message, expectedSeconds };
+}
+
+/** No row applies yet. That ends if an indicator tells nothing for too long. */
+function wait(problems: readonly Course[], evidence: RecoveryEvidence): Assessment {
+  const { rollout, settings } = evidence;
+  const lost = problems.filter((course) => course.now === 'unknown' && getStateSeconds(course) >= lostSeconds);
+  if (lost.length > 0) return notVerified('unreadable', describeProblems(lost));
+  const isStuck = (course: Course) =>
+    !isDraining(course) && getStateSeconds(course) >= getDeadline(evidence) + (course.indicator.lagSeconds ?? 0);
+  const limit = maxConfirmSeconds + settings.stabilityWindowSeconds + getDeadline(evidence);
+  if (rollout.waitedSeconds >= limit || (rollout.is === 'complete' && problems.some(isStuck)))
+    return notVerified('overdue', describeProblems(problems));
+
+  if (rollout.is !== 'complete') return { verdict: 'pending', reason: 'rollout', message: describeWait(problems) };
+  const areAlerts = problems.length > 0 && problems.every(({ indicator }) => indicator.kind === 'alert');
+  const expectedSeconds = toWholeSeconds(Math.max(...listWaits(problems, evidence)));
+  return {
+    verdict: 'pending',
+    reason: areAlerts && rollout.waitedSeconds >= settings.stabilityWindowSeconds ? 'alert' : 'window',
+    message: describeWait(problems, expectedSeconds),
+    expectedSeconds,
+  };
+}
+
+/** Lists how many more seconds each problem takes to clear at best. An alert can resolve at any moment. */
+function listWaits(problems: readonly Course[], { rollout, settings }: RecoveryEvidence): number[] {
+  const waits = problems.map(({ indicator: { kind, lagSeconds = 0 }, counted }) => {
+    if (counted.length === 0) return kind === 'alert' ? 0 : lagSeconds - rollout.waitedSeconds;
+    return settings.stabilityWindowSeconds - sumSeconds(selectLastRun(counted, 'good'));
+  });
+  return [settings.stabilityWindowSeconds - rollout.waitedSeconds, ...waits];
+}
+
+const toWholeSeconds = (seconds: number): number | undefined =>
+  seconds > 0 && Number.isFinite(seconds) ? Math.ceil(seconds) : undefined;
+
+const notVerified = (reason: Assessment['reason'], problems: string): Assessment => ({
+  verdict: 'unverified',
   reason,
-  message: `Applied, not verified: ${problems}.`,
+  message: `Not verified: ${problems}.`,
 });
 
 /**
- * Whether a fault is back after a recovery. That only starts an investigation, so a relapse gets no extra time.
+ * Whether a fault is back after a recovery. That only starts an investigation.
  *
  * @param wasReleased - Set after a later release. Its failures are another fault, unless they have the same finding.
  */
 export function hasFaultReturned(evidence: RecoveryEvidence, wasReleased = false): boolean {
-  const { affected, disturbed } = groupTrends(evidence);
-  const isBack = (trend: Trend) =>
-    trend.indicator.kind === 'cause'
-      ? trend.after.at(-1)?.is === 'bad'
-      : !wasReleased && isFailing({ ...trend, hasRelapsed: false }, evidence);
-  return disturbed.length === 0 && affected.some(isBack);
+  const disturbance = findDisturbance(evidence);
+  if (disturbance && evidence.elapsedSeconds - disturbance.endedAt < lingeringSeconds) return false;
+  // Over the whole watch, even a healthy service has a few bad slots.
+  const isBack = (course: Course) =>
+    course.indicator.kind === 'cause'
+      ? course.now === 'bad'
+      : !wasReleased && course.spell.length > 0 && isFailing({ ...course, relapses: 0 });
+  return listCourses(evidence, disturbance?.endedAt).some(
+    (course) => course.indicator.relation === 'affected' && isBack(course),
+  );
 }

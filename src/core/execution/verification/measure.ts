@@ -6,6 +6,7 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Indicator, Verification } from '../../../contracts/remediation/verification.ts';
 import { assess } from './assess.ts';
 import { type CheckContext, loadAlerts } from './context.ts';
+import { lingeringSeconds } from './controls.ts';
 import { readAlertQueries } from './readers/alert-queries.ts';
 import { readAlerts } from './readers/alerts.ts';
 import { readAwsSignals } from './readers/aws/signals.ts';
@@ -16,7 +17,7 @@ import { readNodes } from './readers/kubernetes/nodes.ts';
 import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './readers/kubernetes/targets.ts';
 import { readLogs } from './readers/logs/logs.ts';
 import { readMetrics } from './readers/metrics.ts';
-import { findOtherFixes, followsMitigation, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
+import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
 import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
 import { readRunbookChecks } from './readers/runbook.ts';
@@ -27,7 +28,6 @@ import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval, getWakeInterval } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
-import { getWindow, patience } from './window.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
 const targetReaders: Record<string, TargetReader> = {
@@ -80,7 +80,6 @@ export async function startVerification(
     elapsedSeconds: 0,
     settings,
     ...(spec.type === 'kubernetes' && spec.hasBacklog && { hasBacklog: true }),
-    ...((await followsMitigation(context)) && { followsMitigation: true }),
     verdict: 'pending',
     message: 'not checked yet',
     baseline: null,
@@ -126,14 +125,14 @@ export async function checkRecovery(
     (indicator): Indicator => (isOwn(indicator.resource) ? indicator : { ...indicator, relation: 'other_fault' }),
   );
   const evidence = { indicators, rollout, elapsedSeconds, settings, otherFix };
-  const { verdict, reason, message, isRollbackSafe } = assess({ ...previous, ...evidence });
+  const { verdict, reason, message, expectedSeconds } = assess({ ...previous, ...evidence });
   const next: Verification = {
     ...previous,
     ...evidence,
     verdict,
     reason,
     message,
-    isRollbackSafe,
+    expectedSeconds,
     workloads,
     firstCheckAt: previous.firstCheckAt ?? now,
     checkedAt: now,
@@ -181,7 +180,7 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
   const elapsedSeconds = roundTime(sinceStart >= 0 ? sinceStart : previous.elapsedSeconds + passedSeconds);
   const { indicators, rollout } =
     elapsedSeconds < previous.elapsedSeconds ? rewind(previous, elapsedSeconds) : previous;
-  const windowSeconds = getWindow(previous);
+  const windowSeconds = settings.stabilityWindowSeconds;
   return {
     ...context,
     incident,
@@ -270,9 +269,9 @@ function replaceIndicators(round: Round, reader: string, indicators: readonly In
 }
 
 function hasRecentFailure({ indicators, rollout, elapsedSeconds, windowSeconds }: Round): boolean {
-  const since = Math.max(rollout.effectAt ?? 0, elapsedSeconds - Math.max(windowSeconds, patience.lingering));
+  const since = Math.max(rollout.effectAt ?? 0, elapsedSeconds - Math.max(windowSeconds, lingeringSeconds));
   return indicators.some(
-    ({ relation, evidence, measurements }) =>
-      relation === 'affected' && evidence === 'direct' && selectSince(measurements, since).some(isBad),
+    ({ relation, kind, measurements }) =>
+      relation === 'affected' && kind !== 'alert' && selectSince(measurements, since).some(isBad),
   );
 }

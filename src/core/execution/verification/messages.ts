@@ -1,67 +1,77 @@
 // The sentences that explain a verdict.
+import { formatCount } from '../../../contracts/common/text.ts';
 import { formatDuration } from '../../../contracts/common/time.ts';
-import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { getMeanValue, isBad, selectLastRun } from './timeline.ts';
-import type { Trend } from './trend.ts';
-import { getWindow } from './window.ts';
+import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
+import type { Disturbance } from './controls.ts';
+import type { Course } from './course.ts';
+import { getRemainingSeconds, hasPassed, type Run } from './rule.ts';
+import { getMeanValue, isBad, selectFailure, selectSince } from './timeline.ts';
 
 const maxListed = 3;
-const maxProofs = 2;
-/** What users notice comes first. */
-const proofOrder = ['requests', 'check', 'metric', 'errors', 'availability', 'trend', 'alert', 'cause'];
 
 /** Says in clauses why some indicators are not good. */
-export const describeProblems = (trends: readonly Trend[]): string =>
-  [...new Set(trends.filter(isNewProblem).map(describeProblem))].slice(0, maxListed).join('; ') ||
-  'the change has not taken effect';
-
-/** A source that is down gives all indicators of a reader the same long error, so only the first is described. */
-function isNewProblem(trend: Trend, index: number, trends: readonly Trend[]): boolean {
-  const isUnread = ({ indicator, after }: Trend) =>
-    indicator.reader === trend.indicator.reader && after.at(-1)?.is === 'unknown';
-  return !isUnread(trend) || trends.findIndex(isUnread) === index;
+export function describeProblems(courses: readonly Course[]): string {
+  // A source that is down gives all indicators of a reader the same long error, so only the first is described.
+  const isNew = (course: Course) =>
+    course.now !== 'unknown' ||
+    course === courses.find(({ indicator, now }) => indicator.reader === course.indicator.reader && now === 'unknown');
+  const problems = courses
+    .filter(isNew)
+    .map(({ indicator, after }) =>
+      describeProblem(indicator, after.length > 0 ? after : selectSince(indicator.measurements, 0)),
+    );
+  return [...new Set(problems)].slice(0, maxListed).join('; ') || 'the change has not taken effect';
 }
 
-function describeProblem({ indicator: { name, kind }, after }: Trend): string {
-  if (after.length === 0) return `there is no measurement of ${name} since the fix took effect`;
-  const latest = after.findLast(({ is }) => is !== 'good');
-  if (latest === undefined) return `too little of ${name} was measured to show a recovery`;
+function describeProblem({ name, kind }: Indicator, timeline: readonly Measurement[]): string {
+  const latest = timeline.findLast(({ is }) => is !== 'good');
+  if (latest === undefined) return `there is no measurement of ${name} since the fix took effect`;
   if (latest.is === 'unknown') return latest.message ?? `${name} could not be read`;
   if (kind !== 'requests' || !isBad(latest)) return latest.message ?? `${name} did not stay healthy`;
-  const share = getMeanValue(after.slice(after.findIndex(isBad), after.length - selectLastRun(after, 'good').length));
-  return `${Math.max(1, Math.round(100 * (share ?? 1)))} % of ${name} failed`;
+  return `${formatFailedShare(timeline)} of ${name} failed`;
 }
 
-/** Says why a fix that was not enough is kept. */
-export const describeImprovement = ({ indicator }: Trend): string => `An improvement shows in ${indicator.name}.`;
+const formatFailedShare = (timeline: readonly Measurement[]): string =>
+  `${Math.max(1, Math.round(100 * (getMeanValue(selectFailure(timeline)) ?? 1)))} %`;
+
+/** Says why a failure does not count against the fix. */
+export const describeDisturbance = ({ control }: Disturbance): string =>
+  `The cause may lie elsewhere, because ${describeProblem(control, selectSince(control.measurements, 0))}`;
+
+/** Says what a verdict waits for, and when it is expected. */
+export function describeWait(problems: readonly Course[], expectedSeconds?: number): string {
+  const expected = expectedSeconds && ` A verdict is expected in ${formatDuration(expectedSeconds)}.`;
+  const isQuiet = problems.length === 0 && expectedSeconds !== undefined;
+  return `${isQuiet ? 'Nothing has failed so far' : `No verdict yet: ${describeProblems(problems)}`}.${expected ?? ''}`;
+}
 
 /** Says what a recovery rests on. */
-export function describeRecovery(
-  ended: readonly Trend[],
-  affected: readonly Trend[],
-  evidence: RecoveryEvidence,
-): string {
-  const proofs = proofOrder.flatMap((kind) => ended.filter(({ indicator }) => indicator.kind === kind));
-  const listed = [...new Set(proofs.map(({ indicator }) => indicator.name))].slice(0, maxProofs);
-  const hasRequests = affected.some(({ indicator: { kind }, after }) =>
-    kind === 'requests' ? after.some(({ total }) => total) : kind === 'metric' || kind === 'check',
-  );
-  const passed = `All checks passed for ${formatSeconds(getWindow(evidence))}.`;
-  const proof =
-    listed.length > 0
-      ? `The recovery shows in ${listed.join(' and ')}.`
-      : 'The symptoms have stayed away since their mitigation.';
-  return `${passed} ${proof}${hasRequests ? '' : ' No requests were measured.'}`;
+export function describeRecovery({ course: { indicator, before }, seconds, requests }: Run): string {
+  const { name, kind } = indicator;
+  if (kind !== 'requests')
+    return `The fault showed in ${name} before the fix, and has not for ${formatDuration(seconds)}.`;
+  const since = `${formatCount(Math.round(requests), 'request')} in ${formatDuration(seconds)}`;
+  return `Before the fix, ${formatFailedShare(before)} of ${name} failed. The last ${since} had no unusual failures.`;
 }
 
-/** Says how much of the window has passed. */
-export function describeWindow(trends: readonly Trend[], evidence: RecoveryEvidence): string {
-  const { stabilityWindowSeconds, gapFactor } = evidence.settings;
-  const window = getWindow(evidence);
-  const seconds = Math.min(...trends.map(({ goodSeconds }) => goodSeconds));
-  const progress = `All checks have passed for ${formatSeconds(seconds)} of ${formatSeconds(window)}.`;
-  if (seconds < stabilityWindowSeconds) return progress;
-  return `${progress} The failure has stopped, but it has returned after up to ${formatDuration(window / gapFactor)} before.`;
+/**
+ * Says what is missing to confirm a recovery.
+ *
+ * @param run - The indicator of work that is closest to passing, if any showed the fault.
+ * @param trend - A leak or a similar fault that could still return.
+ */
+export function describeHealth(run: Run | undefined, trend: Course | undefined, measuresOn: boolean): string {
+  const healthy = 'Nothing fails now.';
+  if (trend && (run === undefined || hasPassed(run)))
+    return `${healthy} It is too early to confirm a recovery, because ${describeProblems([trend])}.`;
+  if (run === undefined)
+    return `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address.`;
+  const { course, seconds, requests, requiredSeconds, requiredRequests } = run;
+  const need =
+    requests < requiredRequests
+      ? `${formatCount(requiredRequests, 'good request')} in a row, and ${course.indicator.name} have had ${Math.round(requests)}`
+      : `${formatDuration(requiredSeconds)} without a failure in ${course.indicator.name}, and ${formatDuration(seconds)} have passed`;
+  const remaining = getRemainingSeconds(run);
+  const expected = measuresOn && Number.isFinite(remaining) ? ` That is expected in ${formatDuration(remaining)}.` : '';
+  return `${healthy} To confirm a recovery, Mendgate needs ${need}.${expected}`;
 }
-
-const formatSeconds = (seconds: number): string => `${Math.round(seconds)} s`;

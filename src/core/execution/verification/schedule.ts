@@ -1,10 +1,12 @@
 // When a fix is measured again.
+
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
-import { listTrends } from './trend.ts';
-import { getWindow } from './window.ts';
+import { isStillMeasured } from '../../../contracts/remediation/verification.ts';
+import { listCourses } from './course.ts';
+import { slotSeconds } from './slots.ts';
 
 /** For how long a fix that is not verified is measured after its remediation has ended. */
 export const recheckSeconds = 6 * 3600;
@@ -17,7 +19,7 @@ const maxChecksPerWindow = 200;
 const elapsedShare = 0.02;
 /** The longer nothing has changed, the less likely it is to change now. Six hours take about 100 checks. */
 const backoff = { share: 0.25, maxSeconds: 60, recheckShare: 0.1 };
-const intervalSeconds = { failing: 15, window: 20, max: 300 };
+const intervalSeconds = { failing: 15, max: 300 };
 /** CloudWatch charges for each read and has one new datapoint a minute. */
 const cloudWatchSeconds = 60;
 const wakeSeconds = 10;
@@ -31,7 +33,7 @@ export function getMinInterval(verification: Verification): number {
   const { settings, checkedAt, firstCheckAt = checkedAt } = verification;
   return Math.max(
     settings.checkIntervalSeconds,
-    Math.ceil(getWindow(verification) / maxChecksPerWindow),
+    Math.ceil(settings.stabilityWindowSeconds / maxChecksPerWindow),
     // After a step of the clock, the elapsed time can be months.
     Math.min(backoff.maxSeconds, Math.floor(secondsBetween(firstCheckAt, checkedAt) * elapsedShare)),
   );
@@ -44,24 +46,20 @@ export function getCheckInterval(plan: Plan, verification: Verification): number
 }
 
 function getUsefulInterval(verification: Verification): number {
-  const { rollout, reason, recheckUntil, checkedAt, settings } = verification;
+  const { rollout, reason, expectedSeconds = Infinity, recheckUntil, checkedAt, settings } = verification;
   if (recheckUntil !== undefined) {
     const elapsed = recheckSeconds - secondsBetween(checkedAt, recheckUntil);
     return Math.min(intervalSeconds.max, Math.max(settings.stabilityWindowSeconds / 2, elapsed * backoff.recheckShare));
   }
-  const trends = listTrends(verification).filter(({ indicator }) => indicator.relation === 'affected');
   if (rollout.effectAt === undefined) return Math.min(backoff.maxSeconds, rollout.waitedSeconds * backoff.share);
   if (rollout.is !== 'complete') return Math.min(intervalSeconds.failing, rollout.waitedSeconds * backoff.share);
   if (reason === 'alert') return Math.min(backoff.maxSeconds, rollout.waitedSeconds);
+  const affected = listCourses(verification).filter(({ indicator }) => indicator.relation === 'affected');
   // A probe that fails between two checks leaves no trace, unlike a pod, a log or a metric.
-  if (trends.some(({ indicator }) => indicator.kind === 'check')) return 0;
-
-  const window = getWindow(verification);
-  const direct = trends.filter(({ indicator, after }) => indicator.evidence === 'direct' && after.length > 0);
-  if (direct.some(({ after }) => after.at(-1)?.is === 'bad')) return Math.min(window, intervalSeconds.failing);
-  const remaining = Math.max(0, ...direct.map(({ goodSeconds }) => window - goodSeconds));
+  if (affected.some(({ indicator }) => indicator.kind === 'check')) return 0;
+  if (affected.some(({ spell }) => spell.length > 0)) return intervalSeconds.failing;
   const relaxed = Math.min(backoff.maxSeconds, rollout.waitedSeconds * backoff.share);
-  return remaining > 0 ? Math.min(remaining, Math.max(relaxed, Math.min(window / 3, intervalSeconds.window))) : relaxed;
+  return Math.min(expectedSeconds, Math.max(relaxed, Math.min(settings.stabilityWindowSeconds, slotSeconds)));
 }
 
 /** Returns the whole seconds until the next check is due. It is due at once if the clock has been set back. */
@@ -75,7 +73,8 @@ export const getWakeInterval = (verification: Verification): number =>
 /** Whether a check also reads the incident's present state. An undo is read later, when it has taken effect. */
 export const isReadingDue = (plan: Plan, previous: Verification, next: Verification): boolean =>
   plan.verification.type !== 'none' &&
-  (next.verdict !== 'pending' ||
+  (!isStillMeasured(next) ||
+    next.verdict !== previous.verdict ||
     next.rollout.is !== previous.rollout.is ||
     previous.readAt === undefined ||
     secondsBetween(previous.readAt, next.checkedAt) >= readingSeconds);

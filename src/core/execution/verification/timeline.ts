@@ -1,7 +1,7 @@
 // The measurements of one indicator: how they are recorded, selected and kept within a size.
 import { sum } from 'simple-statistics';
 import { truncateText } from '../../../contracts/common/text.ts';
-import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
+import type { Measurement } from '../../../contracts/remediation/verification.ts';
 
 type Timeline = readonly Measurement[];
 
@@ -51,9 +51,6 @@ export const selectSince = (timeline: Timeline, time: number): Measurement[] =>
 export const selectFailure = (timeline: Timeline): Measurement[] =>
   timeline.slice(Math.max(0, timeline.findIndex(isBad)), timeline.findLastIndex(isBad) + 1);
 
-/** Selects the measurements from the first failure before the fix to the last. */
-export const selectFault = ({ measurements }: Indicator): Measurement[] => selectFailure(selectBefore(measurements));
-
 /** Selects the unbroken run of measurements with one state at the end. */
 export const selectLastRun = (timeline: Timeline, state: Measurement['is']): Measurement[] =>
   timeline.slice(timeline.findLastIndex(({ is }) => is !== state) + 1);
@@ -79,7 +76,7 @@ export function addMeasurements(timeline: Timeline, added: Timeline): Measuremen
 
 /**
  * Merges equal neighbors, and then the shortest ones until at most `limit` measurements are left. That never makes a
- * period look better than it was, and keeps the long pauses that the window depends on.
+ * period look better than it was, and keeps the long pauses that the rule depends on.
  */
 export function compact(timeline: Timeline, limit: number, messageLength = Infinity): Measurement[] {
   return [selectBefore(timeline), selectSince(timeline, 0)].flatMap((side) => {

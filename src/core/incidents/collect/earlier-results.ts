@@ -4,7 +4,6 @@ import { type EarlierResults, maxEarlierReleases } from '../../../contracts/diag
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
-import { getWindow } from '../../execution/verification/window.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
@@ -32,7 +31,7 @@ export async function loadEarlierResults(
 }
 
 const toRecovery = (verification: Verification, suspects: readonly Suspect[]): EarlierResults['recovery'] => ({
-  since: addSeconds(verification.checkedAt, -getWindow(verification)),
+  since: addSeconds(verification.checkedAt, -verification.settings.stabilityWindowSeconds),
   workloads: verification.workloads.filter(({ relation }) => relation === 'affected').map(({ object }) => object),
   blamed: toReleases(suspects.filter(({ confidence }) => confidence >= likelySuspect)),
 });

@@ -11,6 +11,7 @@ import type { Proposal, Remediation } from '../../../contracts/remediation/remed
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { isStillMeasured } from '../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';
@@ -53,7 +54,12 @@ export const isBeingVerified = (
   { status, outcome }: Remediation,
   { stopRequest }: Proposal,
   verification: Verification | undefined,
-): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'pending' && !stopRequest;
+): boolean =>
+  status === 'verifying' &&
+  outcome === 'pending' &&
+  verification !== undefined &&
+  isStillMeasured(verification) &&
+  !stopRequest;
 
 /**
  * Whether a plan's verdict was inconclusive, and no approver has chosen to keep it or roll it back. The choice lapses

@@ -9,7 +9,7 @@ import type { Remediation } from '../../../contracts/remediation/remediation.ts'
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isRestartPlan, isSuggested } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
-import { haveSymptomsPersisted } from '../../../contracts/remediation/verification.ts';
+import { hasFixFailed, mayBeMasked } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { isTemporary } from '../../planning/mitigation.ts';
@@ -90,8 +90,8 @@ function describeVerifying(facts: OverviewFacts, plan: CurrentPlan): Progress {
   if (plan.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, plan);
   const check = facts.verifications.get(plan.proposal.id);
   // The remediation keeps its status until the next attempt starts or it ends.
-  if (check && haveSymptomsPersisted(check)) {
-    const label = check.verdict === 'better' ? 'Fix was not enough' : 'Fix did not help';
+  if (check && hasFixFailed(check)) {
+    const label = check.verdict === 'worse' ? 'Worse' : 'Still failing';
     return { state: 'investigating', label, text: 'Wait while Mendgate decides what to try next.' };
   }
   const latest = facts.canQuote && check?.checks ? ` ${check.message}` : '';
@@ -206,11 +206,11 @@ const listPlans = (
 
 /** Lists the plans that are in effect although nothing showed that they helped. */
 const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
-  listPlans(
-    facts,
-    ({ outcome, recovery, proposal }) =>
-      recovery === 'unrelated' || (outcome === 'kept' && facts.verifications.get(proposal)?.verdict === 'no_effect'),
-  );
+  listPlans(facts, ({ outcome, recovery, proposal }) => {
+    const verification = facts.verifications.get(proposal);
+    const hasNotHelped = verification?.verdict === 'still_failing' && !mayBeMasked(verification);
+    return recovery === 'unrelated' || (outcome === 'kept' && hasNotHelped);
+  });
 
 /** Returns the two most important things that are left to do after an incident has ended. */
 function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'commands'> {

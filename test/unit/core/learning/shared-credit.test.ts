@@ -5,15 +5,14 @@ const running = { is: 'running', waitedSeconds: 600 } as const;
 const complete = { is: 'complete', waitedSeconds: 60, effectAt: 10 } as const;
 
 test.for<[string, boolean, Omit<Parameters<typeof hasContributed>[0], 'indicators'>]>([
-  ['ended part of the problem', true, { verdict: 'better', reason: 'partial', rollout: complete }],
-  ['had not taken effect', true, { verdict: 'inconclusive', reason: 'rollout', rollout: running }],
+  ['had not taken effect', true, { verdict: 'still_failing', reason: 'rollout', rollout: running }],
   [
     'failed requests during its rollout',
     false,
-    { verdict: 'inconclusive', reason: 'rollout', rollout: { ...running, effectAt: 10 } },
+    { verdict: 'still_failing', reason: 'rollout', rollout: { ...running, effectAt: 10 } },
   ],
-  ['could not be measured', false, { verdict: 'inconclusive', reason: 'unreadable', rollout: running }],
-  ['restored a state to no effect', false, { verdict: 'no_effect', rollout: complete }],
+  ['could not be measured', false, { verdict: 'unverified', reason: 'unreadable', rollout: running }],
+  ['restored a state to no effect', false, { verdict: 'still_failing', rollout: complete }],
   ['was kept before any verdict', false, { verdict: 'stopped', reason: 'rollout', rollout: running }],
 ])('an earlier fix that %s shares the credit: %s', ([, expected, verification]) => {
   expect(hasContributed({ ...verification, indicators: [] })).toBe(expected);

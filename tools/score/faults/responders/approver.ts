@@ -1,5 +1,6 @@
 // Plays an on-call engineer who approves or runs whatever Mendgate recommends, through the public API, and merges its pull requests.
 
+import { isStillMeasured } from '../../../../src/contracts/remediation/verification.ts';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
@@ -157,7 +158,7 @@ export function isBusy({ remediations, approvalRequests }: IncidentDetails): boo
   const needsHuman = (id: string) =>
     approvalRequests.some(({ remediation, status }) => remediation === id && status === 'pending');
   const isWorking = ({ id, status, reason }: Remediation) =>
-    status !== 'ended' && !needsHuman(id) && !(isNextPlanOffered && reason.startsWith('Applied, not verified'));
+    status !== 'ended' && !needsHuman(id) && !(isNextPlanOffered && reason.startsWith('Not verified'));
   return remediations.some(isWorking);
 }
 
@@ -168,8 +169,7 @@ export const isMeasuring = ({ verifications = {}, operations, proposals }: Incid
     .filter(([id]) => operations.some(({ proposal }) => proposal === id))
     .filter(([id]) => !proposals.some((proposal) => proposal.id === id && isRead(proposal.plan)))
     .some(
-      ([, { verdict, recheckUntil }]) =>
-        verdict === 'pending' || (verdict === 'inconclusive' && recheckUntil !== undefined),
+([, item]) => isStillMeasured(item) || (item.verdict === 'unverified' && item.recheckUntil !== undefined),
     );
 
 /** Whether Mendgate still expects the plan of this request to work. */

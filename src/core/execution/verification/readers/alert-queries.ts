@@ -27,8 +27,8 @@ import {
 import { interpretAlarm, type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
 import { getSpacing, isAlertSeries, listTimes, listViolations } from '../../../diagnosis/alert-query/series.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
+import { maxConfirmSeconds } from '../rule.ts';
 import { isBad, roundTime, selectSince } from '../timeline.ts';
-import { maxExtendedWindowSeconds } from '../window.ts';
 import {
   type Definition,
   findIndicator,
@@ -106,20 +106,20 @@ async function readQuery(
     return gap === undefined ? undefined : recordSample(round, common, toUnreadable(common.name, gap));
   if (result.violation === undefined) return undefined;
 
-  const { windowSeconds, isObjectStatus, condition, origin } = result.rule;
+  const { windowSeconds, isObjectStatus, origin } = result.rule;
   // Until then the value includes samples from before the fix, and even a series that has stopped still has one.
-  const lagSeconds = Math.min(windowSeconds, maxExtendedWindowSeconds);
+  const lagSeconds = Math.min(windowSeconds, maxConfirmSeconds);
   const reading =
     isDue && sinceEffect >= lagSeconds ? await measureQuery(round, context, record, result, common.name) : undefined;
   // The cluster's API has already shown the status of the objects, so such a query can only add a doubt.
   if (isObjectStatus)
-    return reading?.doubt && recordSample(round, { ...common, kind: 'trend', evidence: 'weak' }, reading.doubt);
+    return (
+      reading?.doubt && recordSample(round, { ...common, kind: 'trend', lagSeconds: minRangeSeconds }, reading.doubt)
+    );
   const definition: Definition = {
     ...common,
     // It stands for the requests to the plan's target, so it outranks the readiness of that.
     resource: round.proposal.plan.target,
-    // A level, such as a backlog or the use of a disk, may take hours to fall after a right fix.
-    evidence: condition !== undefined && windowSeconds > 0 ? 'direct' : 'indirect',
     lagSeconds,
     state: {
       isOwnRule: origin === 'source' && !isChildAlarm(result, record),
@@ -171,7 +171,7 @@ async function measureQuery(
     const age = round.elapsedSeconds - (last?.to ?? effectAt);
     if (age > getDelay(result) + reading.stepSeconds + 1)
       return toUnknown('returns no data, which does not show a recovery');
-    const settledAt = effectAt + Math.min(rule.windowSeconds, maxExtendedWindowSeconds);
+    const settledAt = effectAt + Math.min(rule.windowSeconds, maxConfirmSeconds);
     if (last === undefined || last.to + 1 < settledAt) return { periodSeconds };
     if (isBad(last)) return { measurements, periodSeconds };
     if (reading.truncated !== undefined) return toUnknown(`has an incomplete result (${reading.truncated})`);

@@ -1,9 +1,10 @@
 // Measures the alerts of an incident that report when they resolve.
-import { type Alert, sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
+
+import { sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
 import { getSourceTitle } from '../../../../contracts/alerts/sources.ts';
-import { isKubernetesResource } from '../../../../contracts/common/resource.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
+import { defaultAlertResolveSeconds } from '../../../../contracts/config/settings.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
 import { addMeasurements, isBad, selectBefore } from '../timeline.ts';
@@ -12,10 +13,6 @@ import { findIndicator, type Round, recordSample, type Sample } from './round.ts
 
 /** Firing alerts come first, so the others are good whenever these are. */
 const maxAlerts = 8;
-
-/** An alert on a pod or a workload can resolve as soon as the pods are replaced, whether or not they work. */
-const watchesRequests = ({ resource }: Alert): boolean =>
-  resource === undefined || !isKubernetesResource(resource) || /^(?:Service|Ingress|HTTPRoute)$/.test(resource.kind);
 
 /** Measures each alert. If the wait for alerts is turned off, one that fires is no indicator. */
 export async function readAlerts(round: Round): Promise<Indicator[]> {
@@ -39,11 +36,11 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   const wasSeenFiring = selectBefore(findIndicator(round, id)?.measurements ?? []).some(isBad);
   const isTelling = resolvedAt === undefined ? noData === undefined : wasSeenFiring || resolvedAt >= round.startedAt;
   if (!isTelling && sample.is === 'good') return undefined;
-  const evidence = watchesRequests(alert) ? 'indirect' : 'weak';
+  const { alertResolveSeconds: lagSeconds = defaultAlertResolveSeconds } = round.settings;
   const outrankedBy = round.incident.flapping ? undefined : findOwnQuery(round, record);
   const indicator = recordSample(
     round,
-    { id, name, resource: round.proposal.plan.target, kind: 'alert', evidence, outrankedBy },
+    { id, name, resource: round.proposal.plan.target, kind: 'alert', lagSeconds, outrankedBy },
     sample,
   );
   const wasFiring = isTelling && (alert.startedAt ?? record.receivedAt) <= round.startedAt;

@@ -7,10 +7,8 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { minFailedShare } from '../chance.ts';
+import { getUsualShare, measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
 import { addMeasurements, selectBefore, selectSince } from '../timeline.ts';
-import { estimateUnseenPause } from '../window.ts';
-import { getToleratedShare, getUsualShare, measureRequests, type RequestCount } from './requests.ts';
 import {
   assertClockAfterStart,
   findIndicator,
@@ -29,8 +27,6 @@ import { listReadyPods, listWatched } from './workloads.ts';
 /** A count needs two samples, so the shortest period that has one depends on the scrape interval. */
 const steps = [15, 30, 60];
 const maxStepSeconds = 120;
-/** A longer period is read in parts of this length, which show the pauses of a fault. */
-const partSeconds = 30;
 /** A count covers at least this many steps. */
 const minCoveredSteps = 1.5;
 const concurrency = 4;
@@ -72,13 +68,13 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
       const last = previous?.measurements.at(-1);
       return last?.is === 'unknown' ? addMeasurements(measurements, [{ ...last, ...wanted }]) : measurements;
     }
-    const norm = { usualShare, usualRate, toleratedShare: getToleratedShare(usualShare, minFailedShare) };
-    const silence = relation === 'control' ? undefined : { ...(await describeSilence(round, object)), minSeconds: 0 };
+    const norm = { usualShare, usualRate };
+    const silence = relation === 'control' ? undefined : await describeSilence(round, object);
     const step = timing?.stepSeconds ?? maxStepSeconds;
     const whole = await count(round, object, period, step);
     // After the fix, a long period without failures may have a hole from the time that its source was down.
     const isUniform = whole.total === 0 || (whole.failed === 0 && period.from < 0);
-    const parts = splitPeriod(period, Math.max(partSeconds, step));
+    const parts = splitPeriod(period, Math.max(slotSeconds, step));
     const read = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
     // After the fix, the requests of a hole must not count as observed.
     const counts = period.from < 0 ? scaleToWhole(read, whole) : read;
@@ -101,11 +97,9 @@ async function readWorkload(round: Round, { object, relation }: WatchedWorkload)
     const period = unread ?? (state ? undefined : baseline);
     if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
   }
-  // Counts overlap, so each covers more than one step.
-  const pauseSeconds = timing && estimateUnseenPause(measurements, minCoveredSteps * timing.stepSeconds);
   return recordPeriods(
     round,
-    { id, name, resource: object, kind: 'requests', relation, ...timing, pauseSeconds, state },
+    { id, name, resource: object, kind: 'requests', isWork: true, relation, ...timing, state },
     measurements,
   );
 }

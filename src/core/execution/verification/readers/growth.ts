@@ -35,13 +35,14 @@ interface Timing {
   stableSeconds: number;
   /** The configured window. */
   windowSeconds: number;
-  gapFactor: number;
 }
 
 const good: Sample = { is: 'good' };
 const toBad = (message: string): Sample => ({ is: 'bad', message });
 const toPending = (message: string): Sample => ({ is: 'pending', message });
 
+/** A failure that took a while to appear must stay away for this many times as long. */
+export const recurrenceFactor = 2;
 const maxSamples = 60;
 /** The largest share of the old limit that an application is assumed to use before it starts to leak. */
 const maxBaseShare = 0.95;
@@ -84,11 +85,11 @@ function measureTrend(samples: UsageSamples, seconds: number): { slope: number; 
  * A leak fills only the memory above the base usage, which is unknown. With twice the limit, it needs twice as long at a
  * base of zero, and 21 times as long at 95 %.
  */
-function getRefillSeconds(risk: MemoryRisk, limit: number | undefined, gapFactor: number): number {
+function getRefillSeconds(risk: MemoryRisk, limit: number | undefined): number {
   const { bytes, seconds, earlierLimits } = risk;
-  if (limit !== undefined && earlierLimits.includes(limit)) return gapFactor * seconds;
+  if (limit !== undefined && earlierLimits.includes(limit)) return recurrenceFactor * seconds;
   const headroom = ((limit ?? Number.POSITIVE_INFINITY) - bytes) / (bytes * (1 - maxBaseShare));
-  const refill = Math.max(1, seconds) * Math.max(gapFactor, 1 + headroom);
+  const refill = Math.max(1, seconds) * Math.max(recurrenceFactor, 1 + headroom);
   return seconds <= startup.seconds ? Math.min(refill, startup.maxWaitSeconds) : refill;
 }
 
@@ -105,7 +106,7 @@ export function measureLeak(risk: MemoryRisk, limit: number | undefined, timing:
   const { slope, isCovered } = measureTrend(samples, Math.max(span, timing.stableSeconds / 2));
   if (slope * Math.max(seconds, memoryGrowth.minHorizonSeconds) >= memoryGrowth.share * bytes)
     return toBad(`the memory of ${name} is still growing, by ${formatBytes(Math.round(slope * 60))} a minute`);
-  const required = getRefillSeconds(risk, limit, timing.gapFactor);
+  const required = getRefillSeconds(risk, limit);
   const awaitsSamples = isReported && samples.length < 2;
   if (isCovered || (timing.stableSeconds >= required && !awaitsSamples)) return good;
   if (awaitsSamples || samples.length > 0)

@@ -4,7 +4,6 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { splitFindings } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { isHealthyAgain } from '../../../../contracts/remediation/remediation.ts';
 import type { Indicator, Verification } from '../../../../contracts/remediation/verification.ts';
 import { getFailingSeconds } from '../../../diagnosis/graph/chronic.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -122,19 +121,4 @@ function listApplication(cluster: ClusterState, namespace: string | undefined, s
     view && listLabels(view).some((label) => labels.has(label)) ? view : [],
   );
   return [...path.flatMap(({ target }) => findView(cluster, target) ?? []), ...labeled];
-}
-
-/** Whether a plan is for the cause that another fix has left in place: it restores a state, or is the lasting fix. */
-export async function followsMitigation({ ports, proposal }: CheckContext): Promise<boolean> {
-  const { isRestore, preconditions } = proposal.plan;
-  if (!isRestore && preconditions.length > 0) return false;
-  const partition = incidentPartition(proposal.tenant, proposal.incident);
-  const stored = await loadItems(ports.store, schemas.remediation, partition, prefixes.remediation);
-  const remediations = stored.map(({ value }) => value);
-  // Once an incident is mitigated, a user can ask only for the plans that remove its cause, and no failure is their precondition.
-  const isLastingFix = remediations.some(
-    ({ id, source, isRequested }) => id === proposal.remediation && source.type === 'finding' && isRequested,
-  );
-  if (!isRestore && !isLastingFix) return false;
-  return remediations.some(({ outcome, recovery }) => isHealthyAgain(outcome) && recovery === 'mitigated');
 }

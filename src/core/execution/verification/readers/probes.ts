@@ -48,6 +48,7 @@ export async function readConfiguredProbes(round: Round): Promise<Indicator[]> {
     name: 'the configured probes',
     resource,
     kind: 'check',
+    isWork: true,
     lagSeconds,
   } as const;
   return [recordState(round, definition, toProbeState(await runPlanProbes(probes, round), true))];

@@ -33,9 +33,8 @@ export interface Round extends CheckContext, Pick<Verification, Recorded> {
 /** Returns all of a reader's indicators with their new measurements. One that it leaves out is no longer an indicator. */
 export type Reader = (round: Round) => Promise<Indicator[]>;
 
-/** An indicator without its measurements. It is affected and direct unless it says otherwise. */
-export type Definition = Omit<Indicator, 'reader' | 'measurements' | 'relation' | 'evidence'> &
-  Partial<Pick<Indicator, 'relation' | 'evidence'>>;
+/** An indicator without its measurements. It is affected unless it says otherwise. */
+export type Definition = Omit<Indicator, 'reader' | 'measurements' | 'relation'> & Partial<Pick<Indicator, 'relation'>>;
 
 /** What an indicator shows at the present moment. */
 export type Sample = Omit<Measurement, 'from' | 'to'>;
@@ -61,7 +60,6 @@ export const listOwnIndicators = ({ indicators, reader }: Round): Indicator[] =>
 /** Adds measurements from a source that has a history. */
 export const recordPeriods = (round: Round, definition: Definition, added: readonly Measurement[]): Indicator => ({
   relation: 'affected',
-  evidence: 'direct',
   ...definition,
   reader: round.reader,
   measurements: addMeasurements(findIndicator(round, definition.id)?.measurements ?? [], added),

@@ -94,19 +94,16 @@ export function recordState(round: Round, definition: Definition, state: TargetS
 }
 
 /** Returns the share of the pods that have restarted, if the present may be only a pause between their crashes. */
-function getPausedShare(
-  round: Round,
-  { pauseSeconds = 0 }: Definition,
-  { restarts = {}, steadySince }: Passed,
-): number {
-  if (steadySince === undefined || secondsBetween(steadySince, round.now) >= pauseSeconds) return 0;
+function getPausedShare(round: Round, { restarts = {}, steadySince }: Passed): number {
+  const { longestGapSeconds = 0 } = round.proposal.plan.verification;
+  if (steadySince === undefined || secondsBetween(steadySince, round.now) >= longestGapSeconds) return 0;
   const counts = Object.values(restarts);
   return counts.filter((count) => count > 0).length / Math.max(1, counts.length);
 }
 
 function recordHealth(round: Round, definition: Definition, state: TargetState & Passed): Indicator {
   const { restarts = {}, steadySince } = state;
-  const value = state.unhealthyShare || getPausedShare(round, definition, state);
+  const value = state.unhealthyShare || getPausedShare(round, state);
   if (round.isBeforeFix && value)
     return recordSample(round, definition, { is: 'bad', value, message: 'pods are ready only between failures' });
   const current = { ...definition, state: hashJson(restarts).slice(-16) };

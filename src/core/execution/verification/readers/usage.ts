@@ -24,8 +24,8 @@ import { getPvcMetrics, getWorkloadMetrics } from '../../../evidence/metrics/loo
 import { detectGrowth } from '../../../evidence/metrics/memory.ts';
 import { getLatest, type Metric } from '../../../evidence/metrics/metric.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { maxConfirmSeconds } from '../rule.ts';
 import { selectLastRun, sumSeconds } from '../timeline.ts';
-import { maxExtendedWindowSeconds } from '../window.ts';
 import {
   addSample,
   fullVolumePercent,
@@ -33,6 +33,7 @@ import {
   MemoryRisk,
   measureFilling,
   measureLeak,
+  recurrenceFactor,
   VolumeRisk,
 } from './growth.ts';
 import { findSignalGap, listLiveMetrics } from './metrics.ts';
@@ -57,6 +58,8 @@ const Risk = z.discriminatedUnion('type', [
 type Risk = z.infer<typeof Risk>;
 
 const maxRisks = 8;
+/** A new process fills its caches for a while, which looks like a leak. */
+const warmUpSeconds = 300;
 const subjects = { memory: 'the memory', full_volume: 'the usage', delayed_failure: 'the time without a failure' };
 
 /** Follows what the plan's objects had run out of. */
@@ -83,7 +86,7 @@ async function readRisk(round: Round, id: string, previous: Risk): Promise<Indic
     ? { risk: previous, sample: before }
     : await inspect(round, resource, (cluster, view) => measureRisk(round, previous, cluster, view));
   const state = Json.parse(copyAsJson(risk));
-  return recordSample(round, { id, name, resource, kind: 'trend', evidence: 'weak', state }, sample);
+  return recordSample(round, { id, name, resource, kind: 'trend', lagSeconds: warmUpSeconds, state }, sample);
 }
 
 function measureRisk(
@@ -92,8 +95,7 @@ function measureRisk(
   cluster: ClusterState,
   view: WorkloadView | undefined,
 ): { risk: Risk; sample: Sample } {
-  const { stabilityWindowSeconds: windowSeconds, gapFactor } = round.settings;
-  const timing = { stableSeconds: getStableSeconds(round), windowSeconds, gapFactor };
+  const timing = { stableSeconds: getStableSeconds(round), windowSeconds: round.windowSeconds };
   const { object } = risk;
   if (risk.type === 'delayed_failure') {
     const message = `the failure took a while to appear, so ${formatResource(object)} must stay healthy for ${formatDuration(risk.seconds)}`;
@@ -196,17 +198,17 @@ function getAddedCapacity(plan: Plan): number | undefined {
 function getRecurrenceSeconds(view: WorkloadView, round: Round): number {
   const { plan } = round.proposal;
   const { longestGapSeconds = 0 } = plan.verification;
-  if (longestGapSeconds > maxExtendedWindowSeconds) return round.settings.gapFactor * longestGapSeconds;
+  const pauseSeconds = recurrenceFactor * longestGapSeconds;
   const capacity = getAddedCapacity(plan);
-  if (capacity === undefined && !isRestart(plan)) return 0;
+  if (capacity === undefined && !isRestart(plan)) return pauseSeconds > round.windowSeconds ? pauseSeconds : 0;
   const lifetimes = [...view.pods, ...view.failedPods]
     .flatMap(listContainers)
     .map(({ status: { state } }) => {
       const age = capacity === undefined ? undefined : ageSeconds(state?.running?.startedAt, getIncidentStart(round));
       return getRunSeconds(state?.terminated) ?? age ?? 0;
     })
-    .filter((seconds) => seconds <= maxExtendedWindowSeconds);
-  return Math.ceil(Math.max(longestGapSeconds, ...lifetimes) * (capacity ?? 1));
+    .filter((seconds) => seconds <= maxConfirmSeconds);
+  return Math.ceil(Math.max(pauseSeconds, Math.max(longestGapSeconds, ...lifetimes) * (capacity ?? 1)));
 }
 
 /** A measured usage. `at` is in epoch seconds, and is absent for a value of the present. */

@@ -9,8 +9,8 @@ import { selectBefore } from '../../../../../src/core/execution/verification/tim
 import { recoverySettings } from '../../../../support/builders/measured-fix.ts';
 
 export const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
-export const stepSeconds = 20;
-export const maxSeconds = 1500;
+export const stepSeconds = 15;
+export const maxSeconds = 4500;
 const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
   '.': { is: 'good', value: 0, total: 100 },
   ',': { is: 'good', value: 0, total: 1 },
@@ -23,7 +23,7 @@ const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
 };
 
 /**
- * Draws an indicator. Each character is 20 seconds, `|` is the fix, and the last character goes on. A digit says how many
+ * Draws an indicator. Each character is 15 seconds, `|` is the fix, and the last character goes on. A digit says how many
  * tenths fail, and `symbols` has the other characters.
  */
 const draw =
@@ -41,26 +41,22 @@ const draw =
       },
     );
     const common = { id, name: id, reader: id, kind, resource: cart, measurements };
-    return { ...common, relation: 'affected', evidence: 'direct', ...defaults, ...fields };
+    return { ...common, relation: 'affected', ...defaults, ...fields };
   };
-export const requests = draw('requests', 'requests');
-export const caller = draw('caller', 'requests', { resource: { ...cart, name: 'web' } });
+export const requests = draw('requests', 'requests', { isWork: true });
+export const caller = draw('caller', 'requests', { isWork: true, resource: { ...cart, name: 'web' } });
+export const probe = draw('probe', 'check', { isWork: true });
 export const pods = draw('pods', 'availability');
 export const errors = draw('errors', 'errors');
-export const frequentErrors = draw('errors', 'errors', { pauseSeconds: 3 });
-export const counts = draw('counts', 'requests', { stepSeconds: 15 });
 export const metric = draw('metric', 'metric', { lagSeconds: 300 });
-export const cause = draw('cause', 'cause', { evidence: 'indirect' });
-export const alert = draw('alert', 'alert', { evidence: 'indirect' });
-export const leak = draw('leak', 'trend', { evidence: 'weak' });
+export const backlog = draw('backlog', 'metric', { isWork: true });
+export const alert = draw('alert', 'alert', { lagSeconds: 900 });
+export const leak = draw('leak', 'trend');
 export const control = draw('control', 'requests', { relation: 'control' });
 export const neighbor = draw('neighbor', 'availability', { relation: 'neighbor' });
 export const otherFault = draw('other fault', 'availability', { relation: 'other_fault' });
 
-export type Options = Pick<Verification, 'hasBacklog' | 'otherFix'> & {
-  rollout?: Partial<Rollout>;
-  plan?: Partial<Plan>;
-};
+export type Options = Pick<Verification, 'hasBacklog' | 'otherFix'> & { rollout?: Partial<Rollout> };
 
 /** Returns what has been measured some seconds after the fix. */
 export const measureUntil = (

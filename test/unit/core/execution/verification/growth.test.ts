@@ -9,7 +9,7 @@ import {
 
 const mebibyte = 2 ** 20;
 const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
-const getTiming = (stableSeconds: number) => ({ stableSeconds, windowSeconds: 60, gapFactor: 2 });
+const getTiming = (stableSeconds: number) => ({ stableSeconds, windowSeconds: 60 });
 
 /** Samples a resource every five seconds. */
 function sample(seconds: number, getValue: (second: number) => number): UsageSamples {

@@ -34,7 +34,6 @@ test('six hours of flapping on the maximum number of indicators fit in one item'
       resource,
       kind: 'requests',
       relation: 'affected',
-      evidence: 'direct',
       // The log of a workload has a baseline, and a leak has samples.
       ...(index < 20 && { state: 's'.repeat(1200) }),
       measurements: flap(-checkSeconds),

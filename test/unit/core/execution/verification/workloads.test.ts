@@ -10,7 +10,6 @@ import { recordCause } from '../../../../../src/core/execution/verification/read
 import { checkWorkload } from '../../../../../src/core/execution/verification/readers/kubernetes/workload.ts';
 import type { Round } from '../../../../../src/core/execution/verification/readers/round.ts';
 import { getMinInterval } from '../../../../../src/core/execution/verification/schedule.ts';
-import { getStabilityWindow } from '../../../../../src/core/execution/verification/window.ts';
 import { buildTemplatePlan, recoverySettings as settings } from '../../../../support/builders/measured-fix.ts';
 import {
   at,
@@ -351,30 +350,11 @@ describe('another workload in the namespace', () => {
 });
 
 describe('stability window and check interval', () => {
-  function getInterval(custom: RecoverySettings, pauseSeconds: number, checkedAt = ranAt): number {
-    const indicators = [{ relation: 'affected', pauseSeconds, measurements: [] }];
-    return getMinInterval({ settings: custom, indicators, firstCheckAt: ranAt, checkedAt } as unknown as Verification);
+  function getInterval(custom: RecoverySettings, checkedAt = ranAt): number {
+    return getMinInterval({ settings: custom, firstCheckAt: ranAt, checkedAt } as unknown as Verification);
   }
-  test.each<[string, Partial<RecoverySettings>, number, number, number]>([
-    ['no gap', {}, 0, 60, 5],
-    ['a short failure interval', {}, 29.9, 60, 5],
-    ['a long failure interval', {}, 31, 62, 5],
-    ['just below the cap', {}, 1799.5, 3599, 18],
-    ['at the cap', {}, 1800, 3600, 18],
-    ['above the cap', {}, 1801, 3600, 18],
-    ['60 days', { gapFactor: 100 }, 5184000, 3600, 18],
-    ['the maximum configured window', { stabilityWindowSeconds: 21600 }, 5184000, 21600, 108],
-    ['a long configured interval', { checkIntervalSeconds: 300 }, 1800, 3600, 300],
-    ['a fractional interval rounds up', { stabilityWindowSeconds: 1000.5, checkIntervalSeconds: 1 }, 0, 1000.5, 6],
-    ['the minimum settings', { stabilityWindowSeconds: 1, checkIntervalSeconds: 1, gapFactor: 1 }, 0, 1, 1],
-  ])('%s', (_, changed, gap, window, interval) => {
-    const custom = { ...settings, ...changed };
-    expect(getStabilityWindow(custom, gap)).toBe(window);
-    expect(getInterval(custom, gap)).toBe(interval);
-  });
-
   test('the interval stays at a minute when the clock steps forward by a year', () => {
-    expect(getInterval(settings, 0, addSeconds(ranAt, 365 * 86_400))).toBe(60);
+    expect(getInterval(settings, addSeconds(ranAt, 365 * 86_400))).toBe(60);
   });
 
   test('the interval is an integer, at least the configured value, and allows at most 200 checks', () => {
@@ -382,19 +362,15 @@ describe('stability window and check interval', () => {
       fc.property(
         fc.record({
           stabilityWindowSeconds: fc.double({ min: 1, max: 21600, noNaN: true }),
-          gapFactor: fc.double({ min: 1, max: 100, noNaN: true }),
+          minRequests: fc.constant(45),
           checkIntervalSeconds: fc.integer({ min: 1, max: 3600 }),
           deadlineSeconds: fc.double({ min: 1, max: 86400, noNaN: true }),
         }),
-        fc.double({ min: 0, max: 1e12, noNaN: true }),
-        (custom, gap) => {
-          const window = getStabilityWindow(RecoverySettings.parse(custom), gap);
-          const interval = getInterval(custom, gap);
-          expect(window).toBeGreaterThanOrEqual(custom.stabilityWindowSeconds);
-          expect(window).toBeLessThanOrEqual(Math.max(custom.stabilityWindowSeconds, 3600));
+        (custom) => {
+          const interval = getInterval(custom);
           expect(Number.isInteger(interval)).toBe(true);
           expect(interval).toBeGreaterThanOrEqual(custom.checkIntervalSeconds);
-          expect(window / interval).toBeLessThanOrEqual(200);
+          expect(custom.stabilityWindowSeconds / interval).toBeLessThanOrEqual(200);
         },
       ),
     );

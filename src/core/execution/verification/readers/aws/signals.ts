@@ -9,8 +9,8 @@ import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/clus
 import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { getMedian } from '../../../../diagnosis/alert-query/series.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
-import { minFailures } from '../../chance.ts';
 import { listPlanResources } from '../../context.ts';
+import { getUsualShare, measureRequests, minFailures, type RequestCount } from '../../slots.ts';
 import {
   addMeasurements,
   isBad,
@@ -19,10 +19,7 @@ import {
   selectBefore,
   selectLastRun,
   sumFailures,
-  sumSeconds,
 } from '../../timeline.ts';
-import { estimateUnseenPause } from '../../window.ts';
-import { maxUsualShare, measureRequests, type RequestCount } from '../requests.ts';
 import {
   assertClockAfterStart,
   type Definition,
@@ -42,14 +39,11 @@ const periodSeconds = 60;
 /** CloudWatch can publish a datapoint this late. */
 const publishingSeconds = 180;
 const baselineSeconds = 900;
-/** The share of failures may be this much above the usual one. */
-const tolerance = { factor: 1.5, share: 0.01 };
 const maxResources = 12;
 
 /** The usual share is recorded once, because the metrics that are read move on. */
 const State = z.object({
   usualShare: z.number(),
-  toleratedShare: z.number(),
   wasActive: z.boolean(),
   /** The requests per second in the quietest minute before the fault. */
   usualRate: z.number(),
@@ -95,9 +89,9 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
     name: `the requests to ${label}`,
     resource,
     kind: 'requests',
+    isWork: true,
     lagSeconds: periodSeconds,
     stepSeconds: periodSeconds,
-    pauseSeconds: previous?.pauseSeconds,
     state: previous?.state,
   };
   const view = findAwsView(record, resource);
@@ -118,31 +112,12 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   const stopMessage = (mustWork || hadNoTasks) && state.wasActive ? `${label} had no ${role}` : undefined;
 
   const timeline = measureBefore(previous?.measurements ?? [], counts, { state, brokenAt, hadNoTasks, stopMessage });
-  // The minute in which the plan started is neither before nor after it.
-  const during = counts.filter(({ from, to }) => from < 0 && to > 0);
-  const lastPause = getLastPause(timeline, measureRequests(timeline, during, state));
   timeline.push(...selectLostRead(previous?.measurements ?? [], timeline));
   const after = counts.filter(({ from }) => from >= 0);
   timeline.push(...measureRequests(timeline, after, state));
   const message = `${label} has had no ${role} since the change`;
   timeline.push(...measureSilence(round, timeline, { message, mustWork: mustWork || timeline.some(isBad) }));
-  // An invocation is reported when it ends, so a longer timeout hides those that still hang. The window must outlast it.
-  const hidesFailures = timeoutSeconds > Math.max(periodSeconds, state.timeoutSeconds);
-  const hiddenPause = hidesFailures ? (timeoutSeconds + periodSeconds) / round.settings.gapFactor : 0;
-  const unseenPause = estimateUnseenPause(timeline, periodSeconds);
-  const pauseSeconds = Math.max(previous?.pauseSeconds ?? 0, lastPause, unseenPause, hiddenPause) || undefined;
-  return { ...recordPeriods(round, { ...definition, pauseSeconds, state }, []), measurements: timeline };
-}
-
-/**
- * Returns the seconds of a pause that ended in the minute in which the plan started, or zero. The failures of that minute may
- * be due to the plan, so they count for no comparison. They may also be the fault's return, so the window must allow for it.
- */
-function getLastPause(before: readonly Measurement[], during: readonly Measurement[]): number {
-  const hasFailed = (timeline: readonly Measurement[]) =>
-    Math.round(sumFailures(timeline.filter(isBad))) >= minFailures;
-  const pause = selectLastRun(before, 'good');
-  return hasFailed(before) && pause.length > 0 && hasFailed(during) ? sumSeconds(pause) + periodSeconds : 0;
+  return { ...recordPeriods(round, { ...definition, state }, []), measurements: timeline };
 }
 
 /**
@@ -200,12 +175,7 @@ function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State
   const earlier = counts.filter(({ to }) => to <= brokenAt);
   const usual = getShare(earlier);
   const usualRate = usual === undefined ? 0 : Math.min(...earlier.map(({ total }) => total)) / periodSeconds;
-  const usualShare = usual === undefined || usual > maxUsualShare ? 0 : usual;
-  const normal = tolerance.factor * usualShare;
-  const excess = (getShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
-  // A failure can be within the tolerance, as throttled writes are in a table that mostly serves reads.
-  const margin = excess > 0 ? Math.min(tolerance.share, excess / 2) : tolerance.share;
-  return { usualShare, usualRate, toleratedShare: normal + margin, wasActive: usual !== undefined };
+  return { usualShare: getUsualShare({ failed: usual ?? 0, total: 1 }), usualRate, wasActive: usual !== undefined };
 }
 
 /** Lists the minutes with requests. One that is incomplete can only show a failure. */

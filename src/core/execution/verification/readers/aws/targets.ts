@@ -112,7 +112,7 @@ function readCause(round: Round, record: ClusterStateRecord): Indicator | undefi
     name: `the finding on ${label}`,
     resource: plan.target,
     kind: 'cause',
-    evidence: 'indirect',
+    lagSeconds: progressDeadlineSeconds,
   };
   if (round.isBeforeFix) return recordSample(round, definition, { is: 'bad', message: rule.title });
   const view = findAwsView(record, plan.target, round.startedAt);

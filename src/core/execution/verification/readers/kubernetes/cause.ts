@@ -67,14 +67,13 @@ export async function recordCause(
   const [precondition] = plan.preconditions;
   if (precondition === undefined) return [];
   const findings = listFindings(plan);
-  // The finding of an object that the plan removes or isolates is not measured again.
-  const isMeasured = findings.some((finding) => objects.some(({ object }) => isSameObject(object, finding.object)));
   const definition: Definition = {
     id: 'cause',
     name: `the finding on ${formatResource(precondition.object)}`,
     resource: precondition.object,
     kind: 'cause',
-    evidence: isMeasured ? 'indirect' : 'weak',
+    // A finding can rest on events and logs from before the fix.
+    lagSeconds: maxLogSeconds,
   };
   if (round.isBeforeFix) {
     const isTelling = findings.length > 0 && !(await areWorkloadsHealthy(round));

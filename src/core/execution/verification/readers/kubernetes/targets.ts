@@ -15,7 +15,7 @@ import type { Indicator } from '../../../../../contracts/remediation/verificatio
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { listReaders } from '../../../../diagnosis/changes/exposure.ts';
 import type { RevalidationResult } from '../../../../diagnosis/revalidate.ts';
-import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';
+import { isLongRunning } from '../../../../evidence/cluster/workloads/kinds.ts';
 import { isOperatedBy, listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
@@ -174,7 +174,7 @@ interface SubjectReading {
 
 function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indicator[] {
   const { plan } = round.proposal;
-  const common = { kind: 'availability', pauseSeconds: plan.verification.longestGapSeconds } as const;
+  const common = { kind: 'availability' } as const;
   const listed = readings.slice(0, maxListedSubjects).map(({ object, state }) => {
     const definition: Definition = {
       ...common,
@@ -182,9 +182,7 @@ function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indi
       name: `the health of ${formatResource(object)}`,
       resource: object,
       ...((object.kind === 'Service' || object.kind === 'Ingress') && { lagSeconds: endpointLagSeconds }),
-      // That an object exists once the plan has created it does not show that the plan has helped.
-      ...(isCreated(plan, object) && !isWorkloadKind(object.kind) && { evidence: 'weak' }),
-      ...(findDeletion(plan, object) && { name: `the deletion of ${formatResource(object)}`, evidence: 'weak' }),
+      ...(findDeletion(plan, object) && { name: `the deletion of ${formatResource(object)}` }),
     };
     return recordState(round, definition, state);
   });

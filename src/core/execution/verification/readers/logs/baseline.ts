@@ -1,8 +1,7 @@
 // What a workload logs without an incident, and which of its errors are symptoms.
 import * as z from 'zod';
 import { hashJson } from '../../../../platform/store/hash.ts';
-import { minFailures } from '../../chance.ts';
-import { getUsualShare } from '../requests.ts';
+import { getUsualShare, minFailures } from '../../slots.ts';
 import { countErrors, countRequests, type LogEvent } from './events.ts';
 
 /** An error that must stop. */

@@ -1,4 +1,5 @@
 // Reads the requests and errors that a workload has logged in a period.
+
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
@@ -13,6 +14,7 @@ import { createLineMatcher, matchLogEntry } from '../../../../evidence/logs/matc
 import { classifyEntry } from '../../../../evidence/logs/severity.ts';
 import { toLogTemplate } from '../../../../evidence/logs/template.ts';
 import { isUncollected } from '../../../../evidence/state/uncollected.ts';
+import { slotSeconds } from '../../slots.ts';
 import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
 import { listReadyPods } from '../workloads.ts';
 
@@ -36,8 +38,6 @@ export type LogReading =
   | ({ is: 'read'; readSeconds: number } & LogPart)
   | { is: 'no_pods' | 'not_allowed' | 'failed'; reason: string };
 
-/** The resolution of measurements from logs. */
-export const logStepSeconds = 5;
 const maxPods = 2;
 const maxContainers = 3;
 /** The end of a busy log stands for this much time before it, as one probe stands for the time since the last. */
@@ -101,7 +101,7 @@ function classify(entry: LogEntry, severity: ReturnType<typeof classifyEntry>): 
 export function splitLog(log: LogPart & { readSeconds: number }): LogPart[] {
   const { from, to, events, readSeconds } = log;
   if (events.length === 0 || events.some(({ at }) => at === undefined)) return [{ from, to, events }];
-  const parts = splitPeriod({ from: Math.max(from, to - readSeconds), to }, logStepSeconds).map(
+  const parts = splitPeriod({ from: Math.max(from, to - readSeconds), to }, slotSeconds).map(
     (part, index): LogPart => ({ from: index === 0 ? from : part.from, to: part.to, events: [] }),
   );
   for (const event of events) (parts.find((part) => (event.at ?? to) <= part.to) ?? parts.at(-1))?.events.push(event);

@@ -1,11 +1,11 @@
 // Measures the requests and errors in the logs of the watched workloads.
+
 import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
-import { minFailures } from '../../chance.ts';
+import { hasUnusualFailures, measureRequests, minFailures, slotSeconds } from '../../slots.ts';
 import { addMeasurements, isBad, selectBefore, sumTotals } from '../../timeline.ts';
-import { getToleratedShare, maxUsualShare, measureRequests } from '../requests.ts';
 import {
   type Definition,
   findIndicator,
@@ -19,15 +19,7 @@ import {
 } from '../round.ts';
 import { listDiagnosedErrors, listWatched } from '../workloads.ts';
 import { buildLogBaseline, isRejecting, LogBaseline, toErrorKey, type WatchedError } from './baseline.ts';
-import {
-  countErrors,
-  countRequests,
-  type LogEvent,
-  type LogReading,
-  logStepSeconds,
-  readLogEvents,
-  splitLog,
-} from './events.ts';
+import { countErrors, countRequests, type LogEvent, type LogReading, readLogEvents, splitLog } from './events.ts';
 
 type Log = Extract<LogReading, { is: 'read' }>;
 
@@ -37,12 +29,10 @@ interface LogIndicator {
   measure(log: Log, earlier: readonly Measurement[]): Measurement[];
 }
 
-const minFailedShare = 0.05;
 /** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
 const dominantShare = 0.5;
 /** An error has stopped if it is both this small a share of the log, and this small a part of its earlier rate. */
 const residual = { share: 0.02, rate: 0.25 };
-const minSilenceSeconds = 20;
 
 /** Measures the logs of the workloads with some relations. */
 export async function readLogs(round: Round, ...relations: WatchedWorkload['relation'][]): Promise<Indicator[]> {
@@ -125,22 +115,21 @@ function defineIndicators(
 ): LogIndicator[] {
   const baseline = state ?? buildLogBaseline([], undefined, []);
   const [key, label] = [toTargetKey(object), formatResource(object)];
-  const common = { resource: object, relation, stepSeconds: logStepSeconds };
+  const common = { resource: object, relation, stepSeconds: slotSeconds };
   const requests: LogIndicator = {
     definition: {
       ...common,
       id: getRequestsId(object),
       name: `the logged requests to ${label}`,
       kind: 'requests',
+      isWork: true,
       state,
     },
     measure: (log, earlier) => measureLoggedRequests(log, earlier, baseline, { object, relation }),
   };
   if (relation === 'control') return [requests];
   // An error of unknown age is noise if a probe or an alert on requests shows that they succeed.
-  const monitor = round.indicators.find(
-    ({ kind, evidence }) => kind === 'check' || (kind === 'alert' && evidence !== 'weak'),
-  );
+  const monitor = round.indicators.find(({ isWork }) => isWork);
   const errors = baseline.errors.map(
     (error): LogIndicator => ({
       definition: {
@@ -148,8 +137,6 @@ function defineIndicators(
         id: `error ${key} ${error.key}`,
         name: `the error "${error.line}" of ${label}`,
         kind: 'errors',
-        evidence: error.isNew ? 'direct' : 'weak',
-        pauseSeconds: Math.round(1 / error.perSecond),
         outrankedBy: error.isNew || error.isCited ? undefined : monitor?.id,
       },
       measure: (log) => measureError(log, error, baseline, label),
@@ -161,7 +148,6 @@ function defineIndicators(
       id: `errors ${key}`,
       name: `new errors of ${label}`,
       kind: 'errors',
-      evidence: 'weak',
       outrankedBy: monitor?.id,
     },
     measure: (log, earlier) => [measureOtherErrors(log, earlier, baseline, label)],
@@ -200,8 +186,10 @@ function measureLoggedRequests(
   // If far more clients than usual leave early, they have waited too long.
   const areTimeouts =
     abandoned >= (wasBad ? 1 : minFailures) &&
-    abandoned >
-      getToleratedShare(Math.min(maxUsualShare, baseline.usualAbandonedShare), minFailedShare) * countRequests(events);
+    hasUnusualFailures(
+      { failed: abandoned, total: countRequests(events) },
+      Math.min(0.25, baseline.usualAbandonedShare),
+    );
   const doubt = mustServe ? findDoubt(events, areTimeouts, baseline, label) : undefined;
   if (doubt) return [{ from, to, ...doubt }];
   const counts = splitLog(log).map((part) => ({
@@ -213,8 +201,7 @@ function measureLoggedRequests(
   const message = `${label} has logged too few requests to show whether they succeed`;
   return measureRequests(earlier, counts, {
     usualShare: baseline.usualFailedShare,
-    toleratedShare: getToleratedShare(baseline.usualFailedShare, minFailedShare),
-    silence: mustServe ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
+    silence: mustServe ? { is: 'unknown', message } : undefined,
   });
 }
 

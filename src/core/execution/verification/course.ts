@@ -1,0 +1,91 @@
+// What one indicator showed before a fix, and what it has shown since. The terms are the same for every source.
+import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import { isBad, isConclusive, listRuns, selectBefore, selectLastRun, selectSince, sumSeconds } from './timeline.ts';
+
+/** An indicator is failing once it has been bad for this long. */
+const failingSeconds = 60;
+/** It is also failing once it has relapsed this often. */
+const maxRelapses = 4;
+
+/** The course of an indicator around a fix. */
+export interface Course {
+  indicator: Indicator;
+  /** Its slots before the fix. */
+  before: Measurement[];
+  /** Its measurements since the fix took effect. */
+  after: Measurement[];
+  /** Those of `after` that count against the fix, because they began after the indicator's lag. */
+  counted: Measurement[];
+  /** What it shows now. A failure within its lag is `bad` here too. */
+  now: Measurement['is'];
+  /** The bad slots with which `counted` ends. */
+  spell: Measurement[];
+  /** How often it has been good and then bad again. */
+  relapses: number;
+}
+
+/** Selects the measurements that tell good from bad. A slot without a request tells nothing. */
+export const selectSlots = (timeline: readonly Measurement[], { kind }: Indicator): Measurement[] =>
+  timeline.filter((item) => isConclusive(item) && (kind !== 'requests' || item.total !== 0));
+
+/**
+ * Returns the course of each indicator that a verdict considers.
+ *
+ * @param since - Earlier failures are not counted, because something else explains them.
+ */
+export function listCourses({ indicators, rollout }: RecoveryEvidence, since = 0): Course[] {
+  const courses = indicators.map((indicator) => getCourse(indicator, rollout.effectAt ?? Infinity, since));
+  const isOutranked = ({ indicator: { outrankedBy } }: Course) =>
+    courses.some(({ indicator, now }) => indicator.id === outrankedBy && (now === 'good' || now === 'bad'));
+  return courses.filter((course) => !isOutranked(course));
+}
+
+function getCourse(indicator: Indicator, effectAt: number, since: number): Course {
+  const { measurements, lagSeconds = 0 } = indicator;
+  const after = selectSince(measurements, effectAt);
+  const counted = selectSince(after, Math.max(effectAt, since) + lagSeconds);
+  const slots = selectSlots(counted, indicator);
+  return {
+    indicator,
+    before: selectSlots(selectBefore(measurements), indicator),
+    after,
+    counted,
+    now: selectSince(measurements, 0).at(-1)?.is ?? 'pending',
+    spell: selectLastRun(slots, 'bad'),
+    relapses: listRuns(slots, 'bad').filter(([first]) => first !== slots[0]).length,
+  };
+}
+
+/** Whether an indicator showed the fault before the fix. */
+export const wasBad = ({ before }: Course): boolean => before.some(isBad);
+
+/** Whether an indicator was measured before the fix, and never showed the fault. */
+export const wasGood = (course: Course): boolean => course.before.length > 0 && !wasBad(course);
+
+/** Whether an indicator has failed for a minute, or keeps relapsing. */
+export const isFailing = (course: Course): boolean =>
+  course.relapses >= maxRelapses || (sumSeconds(course.spell) >= getPatience(course) && !isDraining(course));
+
+/** One slot of a coarse source can be bad because of a single moment. */
+const getPatience = ({ indicator: { stepSeconds = 0 } }: Course): number => Math.max(failingSeconds, 2 * stepSeconds);
+
+/** Whether a level, such as a backlog, is still too high but has reached a new low in the last minute. */
+export function isDraining(course: Course): boolean {
+  const { indicator, spell } = course;
+  const start = (spell.at(-1)?.to ?? 0) - getPatience(course);
+  const getLow = (timeline: Measurement[]) => Math.min(...timeline.map(({ value = Infinity }) => value));
+  const earlier = [...spell.slice(0, 1), ...selectBefore(spell, start)];
+  return indicator.kind === 'metric' && getLow(selectSince(spell, start)) < getLow(earlier);
+}
+
+/** Whether an indicator is good, and has been for the last `seconds` that count. */
+export function isQuiet({ indicator, counted, now }: Course, seconds: number): boolean {
+  // The reader of a trend has waited by itself.
+  if (now !== 'good' || indicator.kind === 'trend') return now === 'good';
+  const run = selectLastRun(counted, 'good');
+  return run.length === counted.length || sumSeconds(run) >= seconds;
+}
+
+/** Returns for how many observed seconds an indicator has been in its present state. */
+export const getStateSeconds = ({ indicator, now }: Course): number =>
+  sumSeconds(selectLastRun(selectSince(indicator.measurements, 0), now));

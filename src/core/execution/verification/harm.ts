@@ -1,0 +1,51 @@
+// Whether a fix has clearly made things worse. Only that starts a rollback unasked.
+import type { Measurement, Rollout } from '../../../contracts/remediation/verification.ts';
+import { type Course, wasGood } from './course.ts';
+import { type Count, getChanceOfRise } from './significance.ts';
+import { isBad, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
+
+/** Harm must last this long, so that the few failures of a rollout are none. */
+const harmSeconds = 40;
+/** More requests fail if chance explains the rise less often than this. */
+const riseChance = 0.001;
+/** Pods that crash in turns change their share by themselves, so it must rise by this much if some were unhealthy. */
+const minUnhealthyRise = 0.5;
+
+/** Whether an affected indicator shows harm. */
+export function showsHarm(course: Course, rollout: Rollout): boolean {
+  const { indicator, spell } = course;
+  const hasLasted = sumSeconds(spell) >= harmSeconds;
+  if (indicator.kind === 'requests') return hasLasted && failsMoreRequests(course);
+  if (indicator.kind !== 'availability' || rollout.is === 'running') return false;
+  // A rollout that has stalled or failed has had its time already.
+  return course.now === 'bad' && (hasLasted || rollout.is !== 'complete') && hasLostPods(course);
+}
+
+function hasLostPods(course: Course): boolean {
+  const getShare = (timeline: Measurement[]) => Math.max(0, ...timeline.filter(isBad).map(({ value = 1 }) => value));
+  const { before, spell } = course;
+  return wasGood(course) || (before.length > 0 && getShare(spell.slice(-1)) >= getShare(before) + minUnhealthyRise);
+}
+
+/** Compares the present spell with the worst time before the fix, so that a burst or a growing fault is no harm. */
+function failsMoreRequests({ before, spell }: Course): boolean {
+  const periods = before.map((_, index) => count(selectPeriod(before, index)));
+  const [worst] = periods.sort((a, b) => b.failed / b.total - a.failed / a.total || b.total - a.total);
+  // Without any failure, all of the earlier requests speak for the earlier state.
+  const earlier = worst?.failed ? worst : count(before);
+  return getChanceOfRise(earlier, count(spell)) < riseChance;
+}
+
+/** Selects the fewest slots around one that last for {@link harmSeconds}. */
+function selectPeriod(slots: readonly Measurement[], index: number): Measurement[] {
+  let [start, end] = [index, index + 1];
+  while (sumSeconds(slots.slice(start, end)) < harmSeconds && end - start < slots.length)
+    if (end < slots.length) end++;
+    else start--;
+  return slots.slice(start, end);
+}
+
+const count = (timeline: readonly Measurement[]): Count => ({
+  total: sumTotals(timeline),
+  failed: sumFailures(timeline),
+});

@@ -1,0 +1,68 @@
+// Turns counts of requests into measurements, whether they come from a log, a metrics source or Mendgate itself.
+import type { Measurement } from '../../../contracts/remediation/verification.ts';
+import { type Count, getChanceOfFailures } from './significance.ts';
+import { selectBefore, selectSince, sumSeconds, sumTotals } from './timeline.ts';
+
+/** Requests are counted in slots of this length, unless their source has a longer step. */
+export const slotSeconds = 15;
+/** Every service fails a request now and then, so fewer failures than this are no pattern. */
+export const minFailures = 3;
+
+/** A slot is bad if the usual share of failures explains it less often than this. */
+const badChance = 0.05;
+/** The usual share is an estimate, and no service is perfect. Even at `min`, one failure in 15 requests is bad. */
+const allowance = { factor: 2, min: 0.003 };
+/** A higher share of failures long before an alert is not usual. It is an outage that began early. */
+const maxUsualShare = 0.25;
+/** Chance leaves out this many expected requests in a row about once in 3,000 times. */
+const missedRequests = 8;
+
+/** The requests of one slot. */
+export type RequestCount = Count & Pick<Measurement, 'from' | 'to'>;
+
+/** What is normal for a resource's requests. */
+export interface Norm {
+  /** The share of failures from before the incident, from 0 to 1. */
+  usualShare: number;
+  /** The requests per second before the incident. They set what is expected if there were none just before the fix. */
+  usualRate?: number | undefined;
+  /** What a time without requests means once it is too long to be chance, if it means anything. */
+  silence?: Pick<Measurement, 'is' | 'message'> | undefined;
+}
+
+/** Returns the share of failures that counts as usual, given a count from before the incident. */
+export const getUsualShare = ({ failed, total }: Count): number =>
+  total > 0 && failed / total <= maxUsualShare ? failed / total : 0;
+
+/** Whether more requests have failed than the usual share explains. */
+export const hasUnusualFailures = (count: Count, usualShare: number): boolean =>
+  getChanceOfFailures(count, Math.max(allowance.min, allowance.factor * usualShare)) < badChance;
+
+/** Continues a timeline with consecutive slots, and returns their measurements. */
+export function measureRequests(
+  earlier: readonly Measurement[],
+  counts: readonly RequestCount[],
+  norm: Norm,
+): Measurement[] {
+  const timeline = selectBefore(earlier, counts[0]?.from);
+  const known = timeline.length;
+  for (const count of counts)
+    timeline.push(count.total > 0 ? measureSlot(count, norm) : measureSilence(timeline, count, norm));
+  return timeline.slice(known);
+}
+
+function measureSlot(count: RequestCount, { usualShare }: Norm): Measurement {
+  const { from, to, total, failed } = count;
+  return { from, to, is: hasUnusualFailures(count, usualShare) ? 'bad' : 'good', value: failed / total, total };
+}
+
+/** A request that hangs is not counted, and neither is one that a stale source has missed. */
+function measureSilence(timeline: readonly Measurement[], { from, to }: RequestCount, norm: Norm): Measurement {
+  const idle = { from, to, is: 'good', total: 0 } as const;
+  if (norm.silence === undefined || from < 0) return idle;
+  const after = selectSince(timeline, 0);
+  const seconds = sumSeconds([...after.slice(after.findLastIndex(({ total }) => total) + 1), idle]);
+  const before = selectBefore(timeline).filter(({ total }) => total !== undefined);
+  const rate = sumTotals(before) < minFailures ? (norm.usualRate ?? 0) : sumTotals(before) / sumSeconds(before);
+  return seconds > slotSeconds && seconds * rate > missedRequests ? { from, to, ...norm.silence } : idle;
+}
