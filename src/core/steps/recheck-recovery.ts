@@ -1,7 +1,12 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
-import { hasFixFailed, haveSymptomsEnded, mayBeMasked, type Verification } from '../../contracts/remediation/verification.ts';
+import {
+  hasFixFailed,
+  haveSymptomsEnded,
+  mayBeMasked,
+  type Verification,
+} from '../../contracts/remediation/verification.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { hasFaultReturned } from '../execution/verification/assess.ts';
 import { toRecovered } from '../execution/verification/conclude.ts';

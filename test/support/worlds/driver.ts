@@ -1,7 +1,11 @@
 // Joins the worlds to the code under test, as the steps `verify-recovery` and `recheck-recovery` call it.
 
-import { haveSymptomsEnded, isStillMeasured } from '../../../src/contracts/remediation/verification.ts';
-import { hasFixFailed, Verification } from '../../../src/contracts/remediation/verification.ts';
+import {
+  hasFixFailed,
+  haveSymptomsEnded,
+  isStillMeasured,
+  Verification,
+} from '../../../src/contracts/remediation/verification.ts';
 import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';

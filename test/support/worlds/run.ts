@@ -1,11 +1,11 @@
 // Runs a responder in a world, on a virtual clock.
 
-import type { Assessment } from '../../../src/contracts/remediation/verification.ts';
 import { join } from 'node:path';
 import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import type { verifierPorts } from '../../../src/contracts/deployment/wiring.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
+import type { Assessment } from '../../../src/contracts/remediation/verification.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { createItem, schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';

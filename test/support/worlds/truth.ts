@@ -1,8 +1,6 @@
 // What really happens in a world, whether or not a source reports it.
 
-import { requestsPerMinute } from './world.ts';
-import { createSeededRandom } from '../random.ts';
-import { isDuring, never, type Span, type World } from './world.ts';
+import { isDuring, never, requestsPerMinute, type Span, type World } from './world.ts';
 
 /** The services of every world. */
 export const services = ['cart', 'web', 'search'] as const;

@@ -125,7 +125,8 @@ function generateFault(random: Random, platform: World['platform']): Fault {
   const pattern = random.pick(['steady', 'steady', 'steady', 'bursts', 'bursts', 'intermittent', 'double'] as const);
   const mayCrash = platform === 'kubernetes' || (platform === 'ecs' && pattern !== 'intermittent');
   const symptom = mayCrash && pattern !== 'bursts' && random.chance(0.3) ? 'crashes' : 'requests';
-  const share = symptom === 'crashes' ? 1 : random.pick(pattern === 'steady' ? [0.05, 0.1, 0.3, 0.5, 1] : [0.3, 0.6, 1]);
+  const share =
+    symptom === 'crashes' ? 1 : random.pick(pattern === 'steady' ? [0.05, 0.1, 0.3, 0.5, 1] : [0.3, 0.6, 1]);
   const fault = { symptom, share, from: -240 - random.below(600), to: never } as const;
   if (pattern === 'bursts') return { ...fault, pattern, bursts: generateBursts(random, fault.from) };
   if (pattern !== 'intermittent') return { ...fault, pattern };

@@ -1,6 +1,5 @@
 // Plays an on-call engineer who approves or runs whatever Mendgate recommends, through the public API, and merges its pull requests.
 
-import { isStillMeasured } from '../../../../src/contracts/remediation/verification.ts';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
@@ -14,6 +13,7 @@ import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
 import { type SafetyWarning, summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { isUserStep } from '../../../../src/contracts/remediation/step.ts';
+import { isStillMeasured } from '../../../../src/contracts/remediation/verification.ts';
 import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
 import { applyChanges } from '../change.ts';
@@ -168,9 +168,7 @@ export const isMeasuring = ({ verifications = {}, operations, proposals }: Incid
     // A suggested plan has its baseline measured before anybody runs it, and a read never gets a verdict.
     .filter(([id]) => operations.some(({ proposal }) => proposal === id))
     .filter(([id]) => !proposals.some((proposal) => proposal.id === id && isRead(proposal.plan)))
-    .some(
-([, item]) => isStillMeasured(item) || (item.verdict === 'unverified' && item.recheckUntil !== undefined),
-    );
+    .some(([, item]) => isStillMeasured(item) || (item.verdict === 'unverified' && item.recheckUntil !== undefined));
 
 /** Whether Mendgate still expects the plan of this request to work. */
 function isUnderWay({ proposal }: ApprovalRequestView, { decidedAt }: OfferedPlan, details: IncidentDetails): boolean {

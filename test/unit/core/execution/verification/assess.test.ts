@@ -4,7 +4,22 @@ import { assess, hasFaultReturned } from '../../../../../src/core/execution/veri
 import { hasEndedByItself } from '../../../../../src/core/execution/verification/credit.ts';
 import { measureRequests } from '../../../../../src/core/execution/verification/slots.ts';
 import {
-  alert, backlog, caller, control, errors, leak, maxSeconds, measureUntil, metric, neighbor, type Options, otherFault, pods, probe, requests, stepSeconds,
+  alert,
+  backlog,
+  caller,
+  control,
+  errors,
+  leak,
+  maxSeconds,
+  measureUntil,
+  metric,
+  neighbor,
+  type Options,
+  otherFault,
+  pods,
+  probe,
+  requests,
+  stepSeconds,
 } from './drawings.ts';
 
 /** Lists each status but `pending` with the time at which it begins, until measuring ends. */
@@ -36,8 +51,16 @@ describe('a fix is not verified if a source is lost or a control fails', () => {
     ['pods crash while it is down', 'unverified/unreadable at 120', [requests('555|?'), pods('...|X')], crashing],
     ['a source that never showed the fault is down', 'recovered at 60', [requests('555|.'), caller('...|?')]],
     ['only such a source measures the work', 'unverified/unreadable at 120', [pods('XXX|.'), caller('...|?')]],
-    ['a control fails too', 'unverified/disturbed at 45, recovered at 150', [requests('111|XXXXXX.'), control('...|XXXXXX.')]],
-    ['the failure outlasts the disturbance', 'unverified/disturbed at 60, still_failing at 255', [requests('555|5'), control('...|X.')]],
+    [
+      'a control fails too',
+      'unverified/disturbed at 45, recovered at 150',
+      [requests('111|XXXXXX.'), control('...|XXXXXX.')],
+    ],
+    [
+      'the failure outlasts the disturbance',
+      'unverified/disturbed at 60, still_failing at 255',
+      [requests('555|5'), control('...|X.')],
+    ],
     ['a control has one stray failure', 'still_failing at 60', [requests('555|5'), control('...|s.')]],
     ['a control was never good', 'still_failing at 60', [requests('555|5'), control('XXX|X')]],
     ['an indicator never tells', 'unverified/overdue at 600', [requests('555|.'), pods('...|~')]],
@@ -94,7 +117,11 @@ describe('only work that failed before the fix confirms a recovery', () => {
     ['the fault was pausing at the fix', `${confirming} at 60, recovered at 270`, [requests('555..|.')]],
     ['a relapse doubles the run', `${confirming} at 90, recovered at 150`, [requests('555|.5.')]],
     ['the alert resolves later', 'recovered at 105', [requests('555|.'), alert('b|bbbbbb.')]],
-    ['its own query is good', 'recovered at 60', [requests('555|.'), alert('b|b', { outrankedBy: 'metric' }), metric('b|.')]],
+    [
+      'its own query is good',
+      'recovered at 60',
+      [requests('555|.'), alert('b|b', { outrankedBy: 'metric' }), metric('b|.')],
+    ],
     ['a pod has just restarted', 'recovered at 105', [requests('555|.'), pods('...|..~.')]],
     ['a leak could still return', `${confirming} at 60, recovered at 105`, [requests('555|.'), leak('b|~~~~~~.')]],
     ['another fault goes on', 'recovered/other_fault at 60', [requests('555|.'), otherFault('|b')]],
@@ -111,7 +138,7 @@ test('time that was not observed does not count', () => {
 });
 
 test.for<[number, Indicator[], string]>([
-  [15, [requests('555|.')], 'Nothing has failed so far. A verdict is expected in 45 seconds.'],
+  [15, [requests('555|.')], 'Nothing has failed so far. A verdict is expected in 45 s.'],
   [60, [requests('555|.')], 'Before the fix, 50 % of requests failed. The last 400 requests in'],
   [60, [requests('555|,')], 'Mendgate needs 45 good requests in a row, and requests have had 4.'],
   [60, [pods('XXX|.')], "Give it the service's request metrics, access log or address."],

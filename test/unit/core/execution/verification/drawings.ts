@@ -1,4 +1,3 @@
-import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
 import type {
   Indicator,
   Measurement,

@@ -50,7 +50,12 @@ test.each<[Answer['verdict'], RegExp]>([
   ['recovered', /useless fixes/],
   ['looks_healthy', /right fixes/],
 ])('a responder that always says "%s" misses a target', async (verdict, expected) => {
-  const responder: Responder = async () => async () => ({ verdict, action: 'keep', message: '', waitSeconds: undefined });
+  const responder: Responder = async () => async () => ({
+    verdict,
+    action: 'keep',
+    message: '',
+    waitSeconds: undefined,
+  });
   const results = await Promise.all(listIndexes(30).map((index) => judgeWorld(generateWorld(seed, index), responder)));
   expect(listMissedTargets(summarizeWorlds(results)).join()).toMatch(expected);
 });
