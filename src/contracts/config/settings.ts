@@ -149,6 +149,10 @@ export const Guardrails = z.strictObject({
     maxSize: z.int().min(1).max(5000),
     /** The most storage that a plan gives a database. */
     maxStorageGiB: z.int().min(20).max(65_536),
+    /** The most concurrency that a plan gives a Lambda function or one of its event sources. */
+    maxConcurrency: z.int().min(1).max(1_000_000),
+    /** The most read or write units per second that a plan gives a DynamoDB table or one of its indexes. */
+    maxCapacityUnits: z.int().min(1).max(10_000_000),
   }),
 });
 export type Guardrails = z.infer<typeof Guardrails>;

@@ -1,6 +1,7 @@
 import { undoActionId } from '../../contracts/changes/revert.ts';
 import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
+import { findCeiling } from '../../contracts/config/ceilings.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { findProtection, type Protection } from '../../contracts/kubernetes/protection.ts';
@@ -227,21 +228,13 @@ function findContentViolation(step: KubernetesStep, editsAnyField: boolean): Vio
   return findPatchMismatch(step);
 }
 
-const ceilings = [
-  { schema: /^spec\.memorySize$/, setting: 'maxMemoryLimit', label: 'the memory size', unit: 'Mi' },
-  { schema: /\.limits\.memory$/, setting: 'maxMemoryLimit', label: 'the memory limit' },
-  { schema: /^spec\.(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas', label: 'the replica count' },
-  { schema: /^spec\.resources\.requests\.storage$/, setting: 'maxVolumeSize', label: 'the size' },
-] as const;
-
 /** A value that an effect does not raise is allowed. */
 function findExcessiveValue({ field }: Effect, guardrails: Guardrails): Violation | undefined {
-  const ceiling = ceilings.find(({ schema }) => field && schema.test(field.schema));
+  const ceiling = field && findCeiling(field.schema, guardrails);
   if (field?.after === undefined || ceiling === undefined) return undefined;
-  const { setting, label } = ceiling;
-  const unit = 'unit' in ceiling ? ceiling.unit : '';
+  const { label, limit, unit = '' } = ceiling;
   const amount = parseQuantity(field.after + unit);
-  const isWithin = (limit: unknown) => amount !== undefined && amount <= (parseQuantity(limit) ?? -1n);
-  if (isWithin(`${field.before}${unit}`) || isWithin(guardrails[setting])) return undefined;
-  return { ...toViolation(field.id, field.after + unit, `${guardrails[setting]} at most`), label };
+  const isWithin = (bound: unknown) => amount !== undefined && amount <= (parseQuantity(bound) ?? -1n);
+  if (isWithin(`${field.before}${unit}`) || isWithin(limit)) return undefined;
+  return { ...toViolation(field.id, field.after + unit, `${limit} at most`), label };
 }

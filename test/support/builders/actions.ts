@@ -18,7 +18,7 @@ export const guardrails: Guardrails = {
   maxReplicas: 100,
   maxVolumeSize: '2Ti',
   maxQuotaFactor: 4,
-  aws: { maxGrowthFactor: 2, maxSize: 50, maxStorageGiB: 4096 },
+  aws: { maxGrowthFactor: 2, maxSize: 50, maxStorageGiB: 4096, maxConcurrency: 1000, maxCapacityUnits: 10_000 },
 };
 export const target = { kind: 'Deployment', namespace: 'shop', name: 'cart', container: 'app' };
 

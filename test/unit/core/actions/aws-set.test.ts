@@ -21,6 +21,8 @@ const orders = { ...lambda(), settings };
 const redrivePolicy = { deadLetterTargetArn: 'arn:aws:sqs:eu-west-1:111122223333:dead', maxReceiveCount: 1 };
 const jobs = { ...queue(), settings: { redrivePolicy, messageRetentionPeriod: 86_400 } };
 const carts = (hasTargetTracking: boolean) => ({ ...table({ hasTargetTracking }, {}), settings: { readCapacity: 5 } });
+const indexed = { ...carts(false), settings: { indexes: [{ name: 'owner', readCapacity: 5, writeCapacity: 8000 }] } };
+const onDemand = { ...carts(false), settings: { billingMode: 'PAY_PER_REQUEST', maxReadRequestUnits: 8000 } };
 
 function set(resource: AwsResourceEvidence, edit: Record<string, Json>, source: ValueSource = 'llm') {
   const object = { ...resource.ref, account: '111122223333', region: 'eu-west-1' };
@@ -73,6 +75,10 @@ test.for<[Record<string, Json>, AwsResourceEvidence, RegExp]>([
   [{ path: 'redrivePolicy.deadLetterTargetArn', value: 'arn' }, jobs, /cannot get a new value/],
   [{ path: 'memorySize' }, orders, /cannot have this value/],
   [{ path: 'memorySize', value: 10_000 }, orders, /10000Mi; the guardrail allows 8Gi/],
+  [{ path: 'reservedConcurrency', value: 1001 }, orders, /1001; the guardrail allows 1000/],
+  [{ path: 'readCapacity', value: 10_001 }, carts(false), /10001; the guardrail allows 10000/],
+  [{ path: 'indexes[owner].writeCapacity', value: 20_000 }, indexed, /the guardrail allows 10000/],
+  [{ path: 'maxReadRequestUnits', value: 20_000 }, onDemand, /the guardrail allows 10000/],
   [{ path: 'memorySize', value: 512, from: 256 }, orders, /is no longer 256/],
   [{ path: 'eventSources[b2].enabled', value: false }, orders, /does not exist/],
   [{ path: 'readCapacity', value: 10 }, carts(true), /target tracking/],

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { findAccepted } from '../../../../contracts/aws/resource-types/registry.ts';
 import { type FieldPath, formatFieldPath } from '../../../../contracts/changes/change.ts';
+import { findCeiling } from '../../../../contracts/config/ceilings.ts';
+import type { Guardrails } from '../../../../contracts/config/settings.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { median } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, getRecent } from '../../../evidence/aws/view.ts';
@@ -41,7 +43,7 @@ export function raiseLimit(
   { analysis, guardrails }: FixContext,
 ): FixValues | undefined {
   const maximum = getMaximum(analysis.object.kind, path);
-  const ceiling = path[0] === 'memorySize' ? toMebibytes(guardrails.maxMemoryLimit) : Infinity;
+  const ceiling = getCeiling(path, guardrails);
   const value = Math.min(Math.ceil(from * guardrails.aws.maxGrowthFactor), maximum, ceiling);
   if (value <= from) return undefined;
   return {
@@ -51,5 +53,9 @@ export function raiseLimit(
   };
 }
 
-const toMebibytes = (quantity: string): number =>
-  Math.floor(Number(parseQuantity(quantity)) / Number(parseQuantity('1Mi')));
+/** Returns the highest value that the guardrails allow for a setting, in the setting's unit. */
+function getCeiling(path: FieldPath, guardrails: Guardrails): number {
+  const schema = ['spec', ...path.map((part) => (typeof part === 'string' ? part : '*'))].join('.');
+  const { limit, unit = '' } = findCeiling(schema, guardrails) ?? {};
+  return limit === undefined ? Infinity : Math.floor(Number(parseQuantity(limit)) / Number(parseQuantity(`1${unit}`)));
+}

@@ -106,6 +106,15 @@ export const awsExamples: Example[] = [
     }),
     action: 'aws.set',
   },
+  {
+    cause: 'lambda.throttled',
+    evidence: account({
+      ...lambda({ reservedConcurrency: 800 }, { Invocations: 50, Throttles: 9 }),
+      settings: { reservedConcurrency: 800 },
+    }),
+    action: 'aws.set',
+    params: { edits: [{ path: 'reservedConcurrency', value: 1000, from: 800 }] },
+  },
   { cause: 'lambda.timeout', evidence: account(lambda({}, { Invocations: 50, Errors: 9, Duration: 3000 })) },
   {
     cause: 'lambda.out-of-memory',
