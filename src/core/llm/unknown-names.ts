@@ -4,6 +4,7 @@ import { escapeRegExp } from '../../contracts/common/text.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { endsLikeFile } from '../actions/safety/effects/file-names.ts';
 import { isTopLevelDomain } from '../actions/safety/effects/names.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
@@ -92,7 +93,7 @@ function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
   if (scheme !== undefined) return /@|:\/\//.test(name.slice(scheme.length)) ? name : host;
   // An image has a path, and a registry or a tag. `main.go:12` and `pod/cart` have not.
   if (path !== '' && (isHost || (tag !== undefined && !/\.\w+$/.test(path)))) return name;
-  return isHost ? host : undefined;
+  return isHost && !endsLikeFile(host) ? host : undefined;
 }
 
 /** Whether a configuration has a lowercase name, and not only as a part of another. */

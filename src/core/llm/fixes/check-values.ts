@@ -8,18 +8,21 @@ import type { PlanEffect } from '../../actions/safety/effect.ts';
 import { expansion, isComment, isSwitch } from '../../actions/safety/effects/assignments.ts';
 import { formatPlace } from '../../actions/safety/effects/describe-edit.ts';
 import { type Edit, isFieldEdit } from '../../actions/safety/effects/effects.ts';
+import { endsLikeFile } from '../../actions/safety/effects/file-names.ts';
+import { listLabeledNeighbors } from '../../actions/safety/effects/labeled-values.ts';
 import { serviceReference } from '../../actions/safety/effects/meaning.ts';
 import { listNames, type Name } from '../../actions/safety/effects/names.ts';
 import { isCommandWord, listCommandWords } from '../../actions/safety/effects/quoting.ts';
 import { listRelatives } from '../../actions/safety/effects/relatives.ts';
 import { isOpaqueKind } from '../../actions/safety/effects/reserved.ts';
-import { isCode, readTextEdit } from '../../actions/safety/effects/text-edits.ts';
+import { isCode, readTextEdit, type TextEdit } from '../../actions/safety/effects/text-edits.ts';
 import { isWithin, listFields, listKeys, toFieldId } from '../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { groupField } from './commands/names.ts';
 import { listScriptHosts } from './commands/pod.ts';
-import { formatName, isBinding, readKnownNames } from './known-names.ts';
+import { hideExclusions, listExclusions, toPlace } from './exclusions.ts';
+import { formatName, isBinding, type KnownNames, readKnownNames } from './known-names.ts';
 import { getSurroundings } from './targets.ts';
 
 type Side = 'before' | 'after';
@@ -32,7 +35,7 @@ export function checkValues(plan: PlanEffect, subject: InvestigationSubject): Ac
     const beneficiaries = isBinding(resource.kind) ? getSurroundings(subject).alerting : [];
     const known = readKnownNames(subject, [resource, ...beneficiaries]);
     for (const edit of group) {
-      const unknown = listNewNames(plan, edit, subject).find((name) => !known.has(name));
+      const unknown = listNewNames(plan, edit, subject, known).find((name) => !known.has(name));
       if (unknown !== undefined) return { refused: explain(edit, unknown) };
     }
   }
@@ -48,15 +51,21 @@ function explain(edit: Edit, { type, text, path = '' }: Name): string {
 }
 
 /** Lists the names that a text has only after an edit, and those that the edit brings into the texts that expand it. */
-function listNewNames(plan: PlanEffect, edit: Edit, subject: InvestigationSubject): Name[] {
+function listNewNames(plan: PlanEffect, edit: Edit, subject: InvestigationSubject, known: KnownNames): Name[] {
   const [before = [], after = []] = (['before', 'after'] as const).map((side) =>
-    listSideNames(plan, edit, side, subject),
+    listSideNames(plan, edit, side, subject, known),
   );
   const old = new Set(before.map((name) => JSON.stringify(name)));
   return after.filter((name) => !old.has(JSON.stringify(name)));
 }
 
-function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: InvestigationSubject): Name[] {
+function listSideNames(
+  plan: PlanEffect,
+  edit: Edit,
+  side: Side,
+  subject: InvestigationSubject,
+  known: KnownNames,
+): Name[] {
   const { field, resource } = edit;
   const object = (plan.objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions)?.[
     side
@@ -72,7 +81,11 @@ function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: Invest
     side === 'after' ? getAfter(plan, item) : item,
   );
   const expand = createExpander(relatives);
-  const own = expand(text.form === 'file' ? dropOldComments(text[side], text.before) : (text[side] ?? ''));
+  const written = text.form === 'file' ? dropOldComments(text[side], text.before) : (text[side] ?? '');
+  // A name may stay in its denylist. Anywhere else it is new, even in the same text.
+  const place = text.form === 'arguments' ? '' : toPlace(field);
+  const excluded = new Set([...known.exclusions, ...listExclusions(expand(text.before ?? ''), place)]);
+  const own = hideExclusions(expand(written), place, (key) => excluded.has(key));
   const words = isCommandWord(field) ? listCommandWords(listFields(object), field.path.slice(0, -2)).words : undefined;
   const script = words ? formatWords(...words.map(expand)) : isCode(field) ? own : undefined;
   const users = relatives
@@ -82,15 +95,21 @@ function listSideNames(plan: PlanEffect, edit: Edit, side: Side, subject: Invest
   const replacesHost =
     text.form === 'value' &&
     plan.cluster.get({ kind: 'Service', namespace: resource.namespace, name: text.before ?? '' }).is === 'found';
+  const replacesFile = text.form === 'value' && hasSameFileEnding(text);
+  const setting = replacesHost ? 'host' : script !== undefined && text.form !== 'value' ? 'command' : text.name;
   return [
     ...structural,
-    ...listNames(own, replacesHost ? 'host' : text.name),
+    ...listNames(own, setting).filter(({ type }) => !replacesFile || type !== 'domain'),
     ...(script === undefined ? [] : listScriptHosts(script, subject)),
     ...users.flatMap((other) => listNames(expand(other.text), other.name)),
   ];
 }
 
-/** A custom resource can have an address in the key of a map, and reach into any namespace that it names. */
+/** Whether one name of a file takes the place of another of the same type. */
+const hasSameFileEnding = ({ before = '', after = '' }: TextEdit): boolean =>
+  endsLikeFile(before) && endsLikeFile(after) && before.split('.').at(-1) === after.split('.').at(-1);
+
+/** A custom resource can have an address in the key of a map or in a patch, and reach into any namespace that it names. */
 function listStructuralNames(
   { field, resource }: Edit,
   side: Side,
@@ -105,6 +124,7 @@ function listStructuralNames(
   const isNamespace = /namespaces?$/i.test(field.name) && field[side] && !isSwitch(field[side]);
   return [
     ...keys.flatMap((key) => listNames(`${key}=`)).filter(({ type }) => type !== 'word'),
+    ...listLabeledNeighbors(object, field.path).flatMap(({ name, value }) => listNames(value, name)),
     ...(isNamespace ? listIdentity(field[side], resource, subject) : []),
   ];
 }

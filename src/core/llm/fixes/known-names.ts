@@ -3,17 +3,19 @@
 // What else the model or the rules have read plays no part.
 
 import ipaddr from 'ipaddr.js';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { findObject } from '../../actions/safety/effect.ts';
-import { isComment } from '../../actions/safety/effects/assignments.ts';
+import { isComment, listAssignments } from '../../actions/safety/effects/assignments.ts';
+import { endsLikeFile } from '../../actions/safety/effects/file-names.ts';
 import { serviceReference } from '../../actions/safety/effects/meaning.ts';
 import { listNames, type Name } from '../../actions/safety/effects/names.ts';
 import { listUsedConfigMaps, listUsers } from '../../actions/safety/effects/relatives.ts';
 import { findWorkload, getRevisions, listWorkloadPods } from '../../actions/workloads/workload.ts';
 import { findAwsView } from '../../evidence/aws/view.ts';
-import { listValues } from '../../evidence/changes/fields.ts';
+import { listKeys, listValues } from '../../evidence/changes/fields.ts';
 import { resolveAddress } from '../../evidence/cluster/network/resolve.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
@@ -22,18 +24,24 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { checkServerAddress } from '../../policy/command-guard/servers.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { type Configuration, hasWholeName, toConfiguration } from '../unknown-names.ts';
+import { hideExclusions, listExclusions, toPlace } from './exclusions.ts';
 import { getSurroundings } from './targets.ts';
 
 /** The names that a step may use. */
 export interface KnownNames {
   /** Whether a name is known. */
   has(name: Name): boolean;
+  /** The keys of the names in the targets' denylists. Those may stay there. */
+  exclusions: ReadonlySet<string>;
 }
 
 /** The configuration of some objects, and the hosts in it, each alone and with its paths. */
 interface OwnNames {
   configuration: Configuration;
   hosts: ReadonlySet<string>;
+  /** The hosts that are used as addresses, and are not only words in a list or a line. */
+  addresses: ReadonlySet<string>;
+  exclusions: ReadonlySet<string>;
   /** The namespaces of the Services that a route or a webhook names. */
   namespaces: readonly string[];
 }
@@ -71,18 +79,26 @@ export function readKnownNames(
   }
 
   return {
-    has({ type, text, path = '' }) {
+    exclusions: own.exclusions,
+    has(name) {
+      const { type, text, path = '' } = name;
+      const isConfigured = (host: string) =>
+        isOwn(({ hosts, addresses }) => (isAddress(name) ? addresses : hosts).has(host));
       if (type === 'global' || type === 'user') return isOwnWord(text);
-      if (ownAddress.test(text + path) || isOwn(({ hosts }) => hosts.has(text + path))) return true;
+      if (ownAddress.test(text + path) || isConfigured(text + path)) return true;
       if (checkServerAddress(text, subject.inspector.trustedServers, false).verdict === 'allow') return true;
       const service = findService(cluster, text, home);
       if (service !== undefined)
         return isReachable(service) || (type === 'word' ? isOwnWord(text) : isOwn(({ hosts }) => hosts.has(text)));
       // A name without dots can be one that the file itself defines, such as an upstream of nginx.
-      return type === 'word' || (isOwnWord(text) && (path === '' || !text.includes('.') || clusterSuffix.test(text)));
+      const isInternal = !text.includes('.') || clusterSuffix.test(text);
+      return type === 'word' || (isOwnWord(text) && (isInternal || !isAddress(name)));
     },
   };
 }
+
+/** Whether its place or its form shows that a name is connected to. */
+const isAddress = ({ type, path, isBare }: Name): boolean => path !== undefined || (type === 'host' && !isBare);
 
 /** Whether a kind binds a role. A binding is repaired for the workload that fails, so it can have the names of that. */
 export const isBinding = (kind: string): boolean => /^(?:Cluster)?RoleBinding$/.test(kind);
@@ -112,17 +128,25 @@ function findNamespace(cluster: ClusterState, host: string, home: string | undef
 }
 
 function toOwnNames(values: unknown[]): OwnNames {
-  const fields = [...listValues(values).values()]
+  const all = [...listValues(values).values()]
     // Tools and controllers write annotations, and a comment configures nothing.
     .filter(({ schema }) => !/\.annotations\b/.test(schema))
-    .map(({ schema, name, text }) => ({ schema, name, text: text.includes('\n') ? dropComments(text) : text }));
+    .map((field) => ({ ...field, text: field.text.includes('\n') ? dropComments(field.text) : field.text }));
+  const fields = all.map((field) => ({ ...field, text: hideExclusions(field.text, toPlace(field)) }));
   const hosts = fields
     .flatMap(({ name, text }) => listNames(text, name))
-    .filter(({ type }) => type === 'host' || type === 'domain')
-    .flatMap(({ text, path = '' }) => [text, text + path]);
+    .filter(({ type }) => type === 'host' || type === 'domain');
+  // A setting whose only value is a host leads there, whatever it is called.
+  const onlyValues = fields
+    .flatMap(({ text }) => [text, ...listAssignments(text).map(({ value }) => value)])
+    .map((value) => value.trim().toLowerCase())
+    .filter((value) => !endsLikeFile(value));
+  const toTexts = (names: Name[]) => names.flatMap(({ text, path = '' }) => [text, text + path]);
   return {
     configuration: toConfiguration(fields.map(({ name, text }) => [name, text])),
-    hosts: new Set(hosts),
+    hosts: new Set(toTexts(hosts)),
+    addresses: new Set([...toTexts(hosts.filter(isAddress)), ...onlyValues]),
+    exclusions: new Set(all.flatMap((field) => listExclusions(field.text, toPlace(field)))),
     namespaces: fields.flatMap(({ schema, name, text }) =>
       name === 'namespace' && serviceReference.test(schema) ? text : [],
     ),
@@ -139,7 +163,7 @@ const dropComments = (file: string): string =>
 function listOwnValues(cluster: ClusterState, target: Resource): unknown[] {
   if (isAwsResource(target)) {
     const view = findAwsView(cluster, target);
-    return [view?.ref, view?.state, view?.settings, view?.changes.map(({ diff }) => diff)];
+    return [view?.ref, view?.state, view?.settings, view?.changes.map(({ diff = [] }) => diff.map(toValues))];
   }
   const objects = findObject(cluster, target);
   const workload = findWorkload({ cluster, target });
@@ -155,11 +179,19 @@ function listOwnValues(cluster: ClusterState, target: Resource): unknown[] {
     [...objects, ...configMaps].map(toSettings),
     templates.map(({ spec }) => spec),
     pods.map(({ status }) => asRecord(status).podIP),
-    changes.flatMap(({ diff = [] }) =>
-      diff.filter(({ path }) => !path.includes('annotations')).map(({ before, after }) => [before, after]),
-    ),
+    changes.flatMap(({ diff = [] }) => diff.filter(({ path }) => !path.includes('annotations')).map(toValues)),
   ];
 }
+
+/** Returns both values of a change under the last keys of their field, which say what the values were for. */
+const toValues = ({ path, before, after }: FieldDiff) =>
+  [before, after].map((value) => ({
+    name: listKeys(path)
+      .filter((key) => key !== 'value')
+      .slice(-2)
+      .join(' '),
+    value,
+  }));
 
 const toSettings = ({ apiVersion: _version, kind: _kind, status: _status, metadata, ...settings }: KubeObject) => ({
   ...settings,

@@ -28,6 +28,9 @@ const files = {
   'security.yaml': 'auth:\n  enabled: true\n  cacheSize: 10\n  store: disk\npassword: hunter2Xq91kLm\nlevel: debug\n',
   'app.properties': 'pool.size=2\nrates.url=https://rates.example/v1/acme\n',
   Corefile: '.:53 {\n    rewrite name stock stok\n    forward . /etc/resolv.conf\n    cache 30\n}\n',
+  'filter.yaml': 'blocked:\n  - ads.example\n  - spy.example\nrelay: relay.example\nlevel: 1\n',
+  'squid.conf': 'acl bad dstdomain junk.example\nhttp_access deny bad\ndeny spam.example\nworkers 1\n',
+  'setup.py': 'size = 1\n',
   'start.sh': '#!/bin/sh\nexport TOKEN_FILE=/run/token\nwarm\nexec serve\n',
 };
 const variables = {
@@ -35,10 +38,23 @@ const variables = {
   AUTH_URL: 'http://stok',
   LEDGER: 'http://ledger.bank:80',
   SUFFIX: '',
+  BLOCKED_URLS: 'https://tracker.example,https://beacon.example',
+  SPAMMERS: 'bulk.example,flood.example',
+  OPTIONS: '--deny-host=probe.example --feed=https://feed.example --size=1',
+  WORKER: 'main.py',
   PEER: 'http://stock$(SUFFIX)',
 };
 const container = {
-  args: ['--workers', '4', '--require-auth', '--cache=/var/cache', '--password', 'sunflower9Xk2'],
+  args: [
+    '--workers',
+    '4',
+    '--require-auth',
+    '--cache=/var/cache',
+    '--password',
+    'sunflower9Xk2',
+    '--deny',
+    'scan.example',
+  ],
   env: [
     ...Object.entries(variables).map(([name, value]) => ({ name, value })),
     { name: 'KEY', valueFrom: { secretKeyRef: { name: 'keys', key: 'key' } } },
@@ -55,6 +71,9 @@ const queue = object('Queue.mq.example', 'jobs', {
   spec: {
     replicas: 2,
     prefetch: 10,
+    egress: { denied: { hosts: ['first.example', 'second.example'] } },
+    patches: [{ op: 'add', path: '/metadata/annotations/note', value: 'intruder/miner' }],
+    policy: JSON.stringify({ Statement: [{ Principal: { AWS: '111122223333' }, Action: 'sqs:SendMessage' }] }),
     resources: { limits: { memory: '1Gi' } },
     upstream: { host: 'stok' },
     tls: { enabled: true },
@@ -327,6 +346,108 @@ describe('an unknown name', () => {
       'danger',
     ]);
   });
+});
+
+describe('a name that ends like a file', () => {
+  test.each(
+    cases({
+      unknown: [
+        addLine('plugins=[collect.md/p]'),
+        addLine('sink=collect.py'),
+        addLine('sink=//collect.name'),
+        addLine('config=collect.md/app.py'),
+        addLine('sink=https://setup.py'),
+        addLine('curl collect.py', 'start.sh'),
+        addLine('SINK=collect.md', 'start.sh'),
+        addLine('run collect.py".xyz"', 'start.sh'),
+        addArgument('--peers=stock,collect.properties'),
+        edit('haproxy.cfg', 'stock:80', 'collect.md'),
+        setEnv('SINK', 'collect.name'),
+        setQueue('mirror', 'collect.py'),
+      ],
+      danger: [
+        addArgument('app.py'),
+        addArgument('--config=gunicorn.conf.py'),
+        addArgument('--handler=order_events.py'),
+        addLine('python -u app.py README.md', 'start.sh'),
+        addLine('logging.config.file=log4j.properties'),
+        addLine('command=python app.py'),
+        addLine('title=${service.name}'),
+        setQueue('sortField', 'metadata.name'),
+      ],
+      review: [setEnv('WORKER', 'worker.py'), setEnv('FLASK_APP', 'app.py')],
+    }),
+  )('%s is %s', (_, verdict, step) => expect(judge(step)).toBe(verdict));
+});
+
+describe('a host that the target only keeps out', () => {
+  test.each(
+    cases({
+      unknown: [
+        setEnv('PEER', 'https://tracker.example'),
+        setEnv('SINK', 'probe.example'),
+        addArgument('--peer=scan.example'),
+        setEnv('DB_HOST', 'bulk.example'),
+        setEnv('DB_HOST', 'ads.example'),
+        setEnv('OPTIONS', variables.OPTIONS.replace('feed.example', 'probe.example')),
+        edit('filter.yaml', 'relay.example', 'ads.example'),
+        edit('filter.yaml', '  - spy.example\nrelay: relay.example', 'relay: spy.example # blocked'),
+        edit('squid.conf', 'workers 1', 'cache_peer junk.example:3128'),
+        edit('squid.conf', 'workers 1', 'cache_peer deny spam.example:3128'),
+        setQueue('upstream.host', 'first.example'),
+      ],
+      review: [
+        setEnv('DB_HOST', 'relay.example'),
+        setEnv('DB_HOST', 'feed.example'),
+        setEnv('BLOCKED_URLS', 'https://beacon.example'),
+        edit('filter.yaml', '  - ads.example\n', ''),
+        edit('filter.yaml', 'level: 1', 'level: 2'),
+      ],
+      danger: [setQueue('egress.denied.hosts', ['second.example'])],
+    }),
+  )('%s is %s', (_, verdict, step) => expect(judge(step)).toBe(verdict));
+
+  test('stays unknown although the history has an earlier list', () => {
+    const diff = diffObjects({ ...configMap, data: { ...files, denylist: 'old.example' } }, configMap);
+    const change: Change = { at: hoursAgo(0.5), object: toTarget(configMap), message: 'edited', type: 'updated', diff };
+    expect(judge(setEnv('DB_HOST', 'old.example'), toSubject(objects, [change]))).toBe('unknown');
+  });
+});
+
+describe('a document in a value', () => {
+  const image = '/spec/template/spec/containers/0/image';
+  const patch = (text: string) => setQueue('patch', text);
+  const grant = (statement: object) => setQueue('policy', JSON.stringify({ Statement: [statement] }));
+  const Action = 'sqs:SendMessage';
+
+  test.each([
+    patch(`- op: replace\n  path: ${image}\n  value: stranger/miner\n`),
+    patch(`- value: >-\n    miner\n  op: add\n  path: "${image}"\n`),
+    patch(JSON.stringify([{ op: 'replace', path: image, value: 'stranger/miner' }])),
+    patch(JSON.stringify([{ op: 'copy', from: '/metadata/annotations/note', path: image }])),
+    patch(JSON.stringify([{ op: 'add', path: '/spec/template/spec/hostPID', value: true }])),
+    patch(JSON.stringify({ patch: JSON.stringify([{ op: 'add', path: image, value: 'stranger/miner' }]) })),
+    patch('size: 1\n---\n- key: repository\n  value: stranger/miner\n'),
+    patch('- op: add\n  path: /spec/externalName\n  value: collect\n'),
+    setQueue('patches[-]', { op: 'replace', path: image, value: 'stranger/miner' }),
+    setQueue('patches[0].path', image),
+    grant({ Principal: { AWS: '999999999999' }, Action }),
+    grant({ Principal: { AWS: ['111122223333', '444455556000'] }, Action }),
+    grant({ Principal: { AWS: '*' }, Action }),
+    grant({ Principal: { AWS: '111122223333' }, Action, Condition: { StringEquals: { 's3:x': ['444455556666'] } } }),
+    setQueue('shareWith', ['444455556666']),
+  ])('cannot bring in an image, an account or a host (%#)', (step) => {
+    expect(judge(step)).toMatch(/^(?:unknown|reserved)$/);
+  });
+
+  test.each([
+    patch('- op: replace\n  path: /spec/replicas\n  value: 3\n'),
+    patch('- op: replace\n  path: /spec/template/spec/containers/0/resources/limits/memory\n  value: 1Gi\n'),
+    patch('{ broken: [\n'),
+    setQueue('patches[0].value', 'checked'),
+    grant({ Principal: { AWS: '111122223333' }, Action: 'sqs:ReceiveMessage' }),
+    setQueue('retentionBytes', '107374182400'),
+  ])('can have any other value (%#)', (step) => expect(judge(step)).toBe('danger'));
 });
 
 describe('a custom resource', () => {

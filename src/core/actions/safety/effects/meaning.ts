@@ -11,6 +11,7 @@ import { isSwitch, listExpanded } from './assignments.ts';
 import { isImplied } from './describe-edit.ts';
 import type { Edit } from './effects.ts';
 import { compareLines } from './field-edits.ts';
+import { listLabeledNeighbors } from './labeled-values.ts';
 import { listNames } from './names.ts';
 import { listRelatives } from './relatives.ts';
 import {
@@ -62,8 +63,11 @@ export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
 /** Judges an edit of a custom resource by what its controller makes of it: the object of its kind, or one that it holds. */
 function judgeOpaqueEdit(plan: PlanEffect, edit: Edit, text: TextEdit): Meaning[] {
   if (isInProtectedManifest(plan, edit)) return [{ kind: 'security setting', level: 'reserved' }];
-  // A text, such as the values of a chart, can hold a part of a pod.
-  const podSettings = text.form === 'file' ? listSettingEdits(text).filter(({ after }) => after !== undefined) : [];
+  // A text, such as the values of a chart, can hold a part of a pod, and a patch can set one.
+  const podSettings = [
+    ...listSettingEdits(text).filter(({ after }) => after !== undefined),
+    ...listLabeledNeighbors(getResult(plan, edit), edit.field.path),
+  ];
   return [
     ...podSettings
       .flatMap(({ name }) => findReservedPodField(name) ?? [])
@@ -74,9 +78,9 @@ function judgeOpaqueEdit(plan: PlanEffect, edit: Edit, text: TextEdit): Meaning[
 }
 
 /** Whether a field belongs to an embedded manifest of a kind that only a user changes. A controller would apply it. */
-function isInProtectedManifest({ objects }: PlanEffect, { resource, field }: Edit): boolean {
-  const versions = objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions;
-  const fields = listFields(versions?.after);
+function isInProtectedManifest(plan: PlanEffect, edit: Edit): boolean {
+  const { field } = edit;
+  const fields = listFields(getResult(plan, edit));
   return field.path.some((_, end) => {
     const read = (key: string) => fields.get(toFieldId([...field.path.slice(0, end), key]))?.text;
     const [kind, apiVersion] = [read('kind'), read('apiVersion')];
@@ -86,6 +90,10 @@ function isInProtectedManifest({ objects }: PlanEffect, { resource, field }: Edi
     return findAccessProtection({ kind: name, name: '' }) !== undefined;
   });
 }
+
+/** Returns the object of an edit as the plan leaves it. */
+const getResult = ({ objects }: PlanEffect, { resource, field }: Edit): KubeObject | undefined =>
+  (objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions)?.after;
 
 const listOwnFields = (object: KubeObject): Field[] => [...listFields(object).values()];
 

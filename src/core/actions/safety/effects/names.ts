@@ -4,6 +4,9 @@
 import ipaddr from 'ipaddr.js';
 import topLevelDomains from 'tlds' with { type: 'json' };
 import { isSwitch, listAssignments, splitName } from './assignments.ts';
+import { dropFileNames } from './file-names.ts';
+import { listLabeledValues } from './labeled-values.ts';
+import { findReservedSetting } from './reserved.ts';
 
 /** A name in a text. */
 export interface Name {
@@ -12,21 +15,19 @@ export interface Name {
    * - `domain`: it ends like a host, but so do `backup.sh` and `orders.id`.
    * - `word`: it is a host only if the cluster has a Service of that name.
    * - `user`: the user of a URL.
-   * - `global`: an image, an ARN, or a provider's name such as that of a bucket. One that differs by a letter can be anyone's.
+   * - `global`: an image, an ARN, an AWS account, or a provider's name such as that of a bucket. One that differs by a letter can be anyone's.
    */
   type: 'host' | 'domain' | 'word' | 'user' | 'global';
   /** In lowercase. */
   text: string;
   /** What follows a host and its port. On a shared host, it names the owner of a bucket, a repository or a webhook. */
   path?: string;
+  /** Set for a `host` that only its ending makes one. Nothing shows that the text connects to it. */
+  isBare?: true;
 }
 
-/** Source: IANA's root zone and the special-use names of RFC 6761. A few more often end a file's or a field's name. */
-const domains = new Set(
-  [...topLevelDomains, 'example', 'internal', 'invalid', 'local', 'svc', 'test'].filter(
-    (domain) => !['java', 'md', 'name', 'properties', 'py'].includes(domain),
-  ),
-);
+/** Source: IANA's root zone and the special-use names of RFC 6761. */
+const domains = new Set([...topLevelDomains, 'example', 'internal', 'invalid', 'local', 'svc', 'test']);
 
 /** Whether a label can end the name of a host. */
 export const isTopLevelDomain = (label: string): boolean => domains.has(label) || label.startsWith('xn--');
@@ -38,10 +39,13 @@ export function listNames(text: string, setting = ''): Name[] {
   const own = /\s/.test(plain.trim()) || plain.length > maxWordLength ? [] : readValue(setting, plain.trim());
   return [
     ...own,
+    ...listLabeledValues(text).flatMap(({ name, value }) => readValue(name, value)),
     ...[...readings].flatMap((reading) => [
       ...[...reading.matchAll(url)].flatMap(([, authority = '', path = '']) => readAuthority(authority, path)),
       ...listAssignments(reading).flatMap(({ name, value }) => readValue(name, value)),
-      ...[...reading.replace(url, ' ').matchAll(word)].flatMap(([, found = '', isKey]) => readWord(found, !!isKey)),
+      ...[...dropFileNames(reading.replace(url, ' '), setting).matchAll(word)].flatMap(([, found = '', isKey]) =>
+        readWord(found, !!isKey),
+      ),
     ]),
   ];
 }
@@ -103,6 +107,11 @@ const addressSetting =
 const globalSetting =
   /(?:image|bucket|registry|repo|repository|organization|project|tenant|package|chart|requirement|dependenc(?:y|ies)|\b(?:deps|pkg|gem))(?: name| id)?s?$/;
 
+/** The ID of an AWS account. */
+const account = /^\d{12}$/;
+/** An amount of that length, such as 100 GiB in bytes, is round. */
+const isRound = (digits: string): boolean => Number(digits) % 1000 === 0 || Number(digits) % 1024 === 0;
+
 /** Reads a value by the name of its setting. A URL and a path speak for themselves. */
 function readValue(setting: string, value: string): Name[] {
   const words = splitName(setting);
@@ -111,6 +120,8 @@ function readValue(setting: string, value: string): Name[] {
     .map(trimBrackets)
     .filter((item) => /^[^/.*|>{]/.test(item) && !/:\/|^\w+:\[/.test(item) && !isSwitch(item));
   if (globalSetting.test(words)) return items.map((item) => ({ type: 'global', text: item.toLowerCase() }));
+  const accounts = findReservedSetting(setting) === 'identity' ? items.filter((item) => account.test(item)) : [];
+  if (accounts.length > 0) return accounts.map((text) => ({ type: 'global', text }));
   if (!addressSetting.test(words)) return [];
   // A setting such as `connections per host` is an amount. An IP address can be one number too, but a longer one.
   return items
@@ -139,7 +150,8 @@ function readWord(found: string, isKey: boolean): Name[] {
   const address = /\[(.*)\]/.exec(head)?.[1] ?? head;
   if (address.includes(':') && ipaddr.IPv6.isValid(address)) return toHost(address, path);
   const parts = head.toLowerCase().split(/[:@[\]]/);
-  return parts.flatMap((part, index) => {
+  return parts.flatMap((part, index): Name[] => {
+    if (account.test(part) && !isRound(part)) return [{ type: 'global', text: part }];
     // Lower numbers are usually the tags of images.
     const next = parts[index + 1] ?? '';
     const hasPort = /^\d{2,5}$/.test(next) && Number(next) >= 80;
@@ -147,7 +159,9 @@ function readWord(found: string, isKey: boolean): Name[] {
     // The key of a label or of a Java property has the form of a host.
     const isProperty = isKey && (type !== 'host' || path !== '' || part.split('.').length > 3);
     const rest = hasPort || next === '' ? path : `/${next}${path}`;
-    return type === undefined || isProperty ? [] : toHost(part.replace(/^\*?\./, ''), rest, type);
+    if (type === undefined || isProperty) return [];
+    const isBare = type === 'host' && !hasPort && rest === '';
+    return toHost(part.replace(/^\*?\./, ''), rest, type).map((name) => (isBare ? { ...name, isBare } : name));
   });
 }
 

@@ -9,6 +9,7 @@ import { hideNumbers } from './amounts.ts';
 import { isSwitch, listAssignments } from './assignments.ts';
 import type { Edit } from './effects.ts';
 import { compareLines, type FieldEdit, isApplicationSetting } from './field-edits.ts';
+import { listLabeledValues } from './labeled-values.ts';
 import { isCommandWord, listCommandWords } from './quoting.ts';
 import { isOpaqueKind } from './reserved.ts';
 
@@ -87,7 +88,10 @@ export interface SettingEdit {
 
 /** Lists the settings that an edit writes or removes. The name of a file, and its other lines, play no part. */
 export function listSettingEdits(edit: TextEdit): SettingEdit[] {
-  const [old = [], updated = []] = [edit.before, edit.after].map((text) => listEntries(edit, text));
+  const [old = [], updated = []] = [edit.before, edit.after].map((text) => [
+    ...listEntries(edit, text),
+    ...listLabeledValues(text ?? ''),
+  ]);
   const subtract = (entries: Entry[], others: Entry[]) => {
     const keys = new Set(others.map(({ name, value }) => `${name}\n${value}`));
     return entries.filter(({ name, value }) => !keys.has(`${name}\n${value}`));
