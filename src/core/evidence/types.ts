@@ -26,6 +26,8 @@ export interface ClusterState {
   readonly at: Instant;
   /** The namespace of Mendgate's ServiceAccounts. Only the live state that a plan is built from has it. */
   readonly ownNamespace?: string | undefined;
+  /** By the namespace of an object to delete. Only the live state that a plan is built from has them. */
+  readonly ownedObjects?: ReadonlyMap<string | undefined, OwnedObjects | undefined>;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
   /** Set if configured addresses were checked. */
@@ -98,3 +100,11 @@ export type CauseResult =
       isLatent?: boolean | undefined;
     }
   | UnknownResult;
+
+/** The objects that have an owner, in the kinds that only a deletion reads. */
+export interface OwnedObjects {
+  /** These have only their metadata. */
+  objects: readonly KubeObject[];
+  /** The kinds that could not be read, or were too many. */
+  unread: readonly string[];
+}

@@ -13,6 +13,7 @@ import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kin
 import { AnyKind, type Kind } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { deleteActionId } from '../../contracts/remediation/sequence.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { listRules } from '../actions/action.ts';
 import { dependentKinds } from '../actions/objects/deletion.ts';
@@ -37,6 +38,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import { fetchAwsStepState } from './aws-state.ts';
 import type { CheckedPlan, CheckRefusal } from './check-plan.ts';
 import { checkPlan } from './check-plan.ts';
+import { fetchOwnedObjects } from './owned-objects.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 
@@ -61,6 +63,7 @@ export function fetchPlanningState(
           target,
           reads: [...reads, ...checked],
           isRevert: isRevertAction(action.id),
+          isDeletion: action.id === deleteActionId,
           mayScale: mentionsReplicas(call),
         };
       }),
@@ -104,6 +107,7 @@ export async function fetchStepState(
     ],
     mayScale: 'changes' in step && mentionsReplicas(step.changes),
     isRevert: includesRevert(plan.action),
+    isDeletion: 'dependents' in step,
   }));
   if (subjects.length === 0) return undefined;
   return fetchState(await clusters.open(requireCluster(proposal), 'reader', { session: incident.id }), subjects, at);
@@ -114,6 +118,7 @@ interface Subject {
   target: Target;
   reads: readonly Kind[];
   isRevert: boolean;
+  isDeletion: boolean;
   mayScale: boolean;
 }
 
@@ -129,7 +134,11 @@ async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: In
   queries.push(...[...new Set(scaled)].flatMap((object) => listSaturationLogs(listed, object)));
   const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
   const state = logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
-  return { ...state, ownNamespace: await cluster.getOwnNamespace?.() };
+  const namespaces = new Set(subjects.filter(({ isDeletion }) => isDeletion).map(({ target }) => target.namespace));
+  const readOwned = async (namespace: string | undefined) =>
+    [namespace, await fetchOwnedObjects(cluster, namespace)] as const;
+  const ownedObjects = new Map(await pMap(namespaces, readOwned, { concurrency: 1 }));
+  return { ...state, ownedObjects, ownNamespace: await cluster.getOwnNamespace?.() };
 }
 
 /** Enough to reach the start of a container that has just migrated a database. */

@@ -162,6 +162,44 @@ describe("a model's deletion", () => {
     await wait('the undo', async () => (await kube.pods('cart-copy')).length === 2);
   });
 
+  test('lists the custom resources that the object owns, and names a kind that may not be read', async () => {
+    const kube = await openNamespace('owner');
+    const { apiVersion, kind, metadata } = await kube.create('ConfigMap', 'cart-old', { data: { mode: 'a' } });
+    const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }];
+    const schema = { openAPIV3Schema: { type: 'object' } };
+    for (const [kind, plural] of [
+      ['Cache', 'caches'],
+      ['Vault', 'vaults'],
+    ]) {
+      await admin('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+        metadata: { name: `${plural}.example.com` },
+        spec: {
+          group: 'example.com',
+          scope: 'Namespaced',
+          names: { plural, kind },
+          versions: [{ name: 'v1', served: true, storage: true, schema }],
+        },
+      });
+      const owned = { apiVersion: 'example.com/v1', kind, metadata: { name: 'main', ownerReferences } };
+      const path = `/apis/example.com/v1/namespaces/owner/${plural}`;
+      await wait(`the ${kind}`, async () => (await admin('POST', path, owned)).code === 201);
+    }
+    const reader = { name: 'cache-reader' };
+    await admin('POST', `/apis/${rbac}/v1/namespaces/owner/roles`, {
+      metadata: reader,
+      rules: [{ apiGroups: ['example.com'], resources: ['caches'], verbs: ['list'] }],
+    });
+    await kube.create('RoleBinding', reader.name, {
+      roleRef: { kind: 'Role', ...reader },
+      subjects: [{ kind: 'Group', name: 'mendgate:readers' }],
+    });
+
+    const { request } = await propose('owner', 'ConfigMap/cart-old', 'configmaps');
+    expect(request.plan.diff).toContain('cache.example.com/owner/main');
+    expect(request.plan.steps).toMatchObject([{ byUser: { reason: expect.stringContaining('it owns Cache') } }]);
+    expect(request.plan.toConfirm?.join()).toContain('did not read these kinds: Secret, Vault.example.com');
+  });
+
   test('does not run if the object has gained a dependent since the plan was made', async () => {
     const kube = await openNamespace('late');
     const settings = await kube.create('ConfigMap', 'cart-old', { data: { mode: 'a' } });

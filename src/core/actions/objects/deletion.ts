@@ -16,7 +16,7 @@ import type { Action } from '../action.ts';
 import { findTarget, listKnown } from '../edit.ts';
 import { containsCredential } from './define.ts';
 
-/** The kinds among which the dependents of an object are looked for. Nothing owns events or metrics. */
+/** The known kinds among which the dependents of an object are looked for. Nothing owns events or metrics. */
 export const dependentKinds: readonly Kind[] = Kind.options.filter(
   (kind) => kinds[kind].namespaced && kind !== 'Event' && kind !== 'PodMetrics',
 );
@@ -29,7 +29,11 @@ export interface Dependent {
 
 /** Lists the visible objects that the garbage collector would delete with an object: those that lose all their owners. */
 export function listDependents(cluster: ClusterState, root: KubeObject): Dependent[] {
-  const all = dependentKinds.flatMap((kind) => listKnown(cluster, kind, root.metadata.namespace));
+  const { namespace } = root.metadata;
+  const all = [
+    ...dependentKinds.flatMap((kind) => listKnown(cluster, kind, namespace)),
+    ...(cluster.ownedObjects?.get(namespace)?.objects ?? []),
+  ];
   const deleted = new Map([[root.metadata.uid, { object: root, isGenerated: true }]]);
   for (let size = 0; size < deleted.size; ) {
     size = deleted.size;
@@ -42,6 +46,13 @@ export function listDependents(cluster: ClusterState, root: KubeObject): Depende
   }
   return [...deleted.values()].slice(1);
 }
+
+/** Lists the kinds in which {@link listDependents} would miss an object. Secrets are always among them. */
+export const listUnreadKinds = (cluster: ClusterState, { metadata: { namespace } }: KubeObject): string[] => [
+  'Secret',
+  ...(cluster.ownedObjects?.get(namespace)?.unread ?? ['all custom resources']),
+  ...dependentKinds.filter((kind) => cluster.list(kind, namespace).is === 'unknown'),
+];
 
 const volumeLoss = 'the data on the volume can be deleted with it';
 

@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { renderCommand } from '../../../../src/contracts/commands/render.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
 import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { checkPlan } from '../../../../src/core/planning/check-plan.ts';
+import { fetchPlanningState } from '../../../../src/core/planning/live-state.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { guardrails } from '../../../support/builders/actions.ts';
 import { hoursAgo, object, ownedBy, toRecord, toTarget, workload } from '../actions/safety/world.ts';
 
@@ -105,6 +108,58 @@ test.each<[string, KubeObject[], string, boolean]>([
   expect(renderCommand(step, 'forward', {})).toContain('delete');
   expect(renderCommand(step, 'rollback', {}) !== undefined).toBe(hasUndo);
   expect(JSON.stringify(result)).not.toContain('hunter2');
+});
+
+describe('the custom resources that an object owns', () => {
+  const toType = (kind: string) => ({
+    kind,
+    group: 'example.com',
+    version: 'v1',
+    plural: `${kind.toLowerCase()}s`,
+    namespaced: true,
+  });
+  const cache = object('Cache', 'main', {}, ownedBy('ConfigMap', 'old'));
+  const shard = object('Shard', 'one', {}, ownedBy('Cache', 'main'));
+
+  /** Plans the deletion of a ConfigMap in a cluster that serves these kinds. The reader may not list a Vault. */
+  async function planLive(served: string[]) {
+    const objects = [settings(), cache, shard, object('Cache', 'other')];
+    const listed: string[] = [];
+    const client: Pick<Cluster, 'list' | 'listByType' | 'listResourceTypes' | 'listReadableResources'> = {
+      list: async (kind) => objects.filter((item) => item.kind === kind),
+      listResourceTypes: async () => served.map(toType),
+      listReadableResources: async () => ['caches.example.com'],
+      async listByType({ kind }) {
+        listed.push(kind);
+        if (kind === 'Vault') throw new MendgateError('Forbidden', 'denied', 'Grant it.');
+        return objects.filter((item) => item.kind === kind);
+      },
+    };
+    const analysis = createEmptyAnalysis(toTarget(settings()), { id: 'external', title: '' });
+    const action: SourcedCall = { id: 'object.delete', params: {}, risk: 'high', source: 'submitter' };
+    const cluster = await fetchPlanningState(client as Cluster, [{ analysis, actions: [action] }], hoursAgo(0));
+    const result = buildPlan({ analysis, action, cluster, guardrails, chosenBy: 'submitter' });
+    return { ...('plan' in result ? result.plan : expect.unreachable(result.refused)), listed };
+  }
+
+  test('are listed at any depth, with the kinds that could not be read', async () => {
+    const { steps, toConfirm } = await planLive(['Cache', 'Shard', 'Vault']);
+    const dependents = [{ kind: 'Cache.example.com', name: 'main' }, { kind: 'Shard.example.com' }];
+    expect(steps).toMatchObject([{ dependents, byUser: {} }]);
+    expect(toConfirm?.join()).toContain(
+      'may be incomplete, because Mendgate did not read these kinds: Secret, Vault.example.com.',
+    );
+  });
+
+  test('are looked for in a limited number of kinds, the granted ones first', async () => {
+    const { steps, toConfirm, listed } = await planLive([
+      ...Array.from({ length: 300 }, (_, index) => `Kind${index}`),
+      'Cache',
+    ]);
+    expect(listed).toHaveLength(100);
+    expect(steps).toMatchObject([{ dependents: [{ name: 'main' }] }]);
+    expect(toConfirm?.join()).toMatch(/may be incomplete.* and 196 more/);
+  });
 });
 
 test('a model cannot delete a namespace, and nobody deletes an object that is terminating', () => {

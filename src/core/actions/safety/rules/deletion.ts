@@ -11,7 +11,13 @@ import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
 import { listReferences } from '../../consumers.ts';
 import { findTarget } from '../../edit.ts';
-import { type Dependent, findDeletionObstacle, listDependents, maxListedDependents } from '../../objects/deletion.ts';
+import {
+  type Dependent,
+  findDeletionObstacle,
+  listDependents,
+  listUnreadKinds,
+  maxListedDependents,
+} from '../../objects/deletion.ts';
 import { listActivePods, type PlanEffect } from '../effect.ts';
 import {
   confirmDanger,
@@ -44,19 +50,27 @@ function checkDeletion(plan: PlanEffect, step: DeleteStep): Objection[] {
   if (obstacle !== undefined && !isUserStep(step)) return refuse(`only a user may delete ${name}, because ${obstacle}`);
 
   const harms = [obstacle, describeUse(plan, object, dependents)].flatMap((harm) => harm ?? []);
+  const gap = describeUnread(listUnreadKinds(plan.cluster, object));
   const message = [
     `this deletes ${name}${countDependents(dependents)}.`,
     ...harms.map(toSentence),
+    // Only a user's command lets the garbage collector delete what is not listed.
+    ...(obstacle ? [toSentence(gap)] : []),
     hasRollback(step) ? 'The undo creates it again from its saved manifest' : 'There is no undo',
   ].join(' ');
   return [
     ...(harms.length > 0 ? confirmDanger(message, obstacle ? step.ref : undefined) : []),
     ...(harms.length > 0 ? [] : confirmUnlessTrusted(step.source, message)),
     ...warnOfManager(name, object),
-    ...noteLimit(
-      `the Secrets and custom resources that ${name} may own are not visible. Mendgate never deletes those, but a user's command can`,
-    ),
+    ...(obstacle ? [] : noteLimit(`${gap}. Mendgate never deletes those, but a user's command can`)),
   ];
+}
+
+const maxNamedKinds = 6;
+
+function describeUnread(kinds: readonly string[]): string {
+  const more = kinds.length > maxNamedKinds ? ` and ${kinds.length - maxNamedKinds} more` : '';
+  return `the list of what the object owns may be incomplete, because Mendgate did not read these kinds: ${kinds.slice(0, maxNamedKinds).join(', ')}${more}`;
 }
 
 /** Pods and revisions come and go while a plan waits, so only other dependents must be those that the approver saw. */
