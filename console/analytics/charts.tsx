@@ -4,7 +4,7 @@ import Container from '@cloudscape-design/components/container';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import LineChart from '@cloudscape-design/components/line-chart';
 import type { ReactNode } from 'react';
-import { type MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
+import { type MetricsReport, type PeriodMetrics, Phase } from '../../src/contracts/api/analytics.ts';
 import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatRate, formatSeconds, type KeyMetric } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
@@ -47,13 +47,17 @@ export function KeyMetrics({ metrics }: { metrics: readonly KeyMetric[] }): Reac
 }
 
 const outcomes = [
-  { key: 'successes', title: attemptLabels.success.name, color: '#2ea597' },
+  { key: 'recovered', title: attemptLabels.success.name, color: '#2ea597' },
+  { key: 'looksHealthy', title: attemptLabels.looks_healthy.name, color: '#67a353' },
   { key: 'mitigations', title: attemptLabels.mitigated.name, color: '#8456ce' },
   { key: 'failures', title: attemptLabels.failure.name, color: '#d63f38' },
   { key: 'unknown', title: attemptLabels.unknown.name, color: '#b2911c' },
   { key: 'notRun', title: attemptLabels.not_run.name, color: '#8c8c94' },
   { key: 'fixedAnotherWay', title: 'fixed another way', color: '#688ae8' },
 ] as const;
+
+const countOutcome = (metrics: PeriodMetrics, key: (typeof outcomes)[number]['key']): number =>
+  key === 'recovered' ? metrics.successes - metrics.looksHealthy : metrics[key];
 
 /** Charts how the attempted fixes ended. */
 export const OutcomeChart = ({ report }: ChartProps): ReactNode => (
@@ -65,12 +69,12 @@ export const OutcomeChart = ({ report }: ChartProps): ReactNode => (
       xTickFormatter={formatDay}
       yTickFormatter={formatWholeNumber}
       series={outcomes
-        .filter(({ key }) => report[key] > 0)
+        .filter(({ key }) => countOutcome(report, key) > 0)
         .map(({ key, title, color }) => ({
           type: 'bar',
           title,
           color,
-          data: report.series.map((point) => ({ x: point.day, y: point[key] })),
+          data: report.series.map((point) => ({ x: point.day, y: countOutcome(point, key) })),
         }))}
     />
   </Section>
@@ -80,7 +84,7 @@ export const OutcomeChart = ({ report }: ChartProps): ReactNode => (
 export const RecoveryChart = ({ report }: ChartProps): ReactNode => (
   <Section
     title="Time to recovery by phase"
-    description="Mean minutes to a verified fix. Other includes earlier attempts."
+    description="Mean minutes until a fix has ended the symptoms. Other includes earlier attempts."
   >
     <BarChart
       {...chartDefaults}
@@ -100,12 +104,12 @@ export const RecoveryChart = ({ report }: ChartProps): ReactNode => (
 );
 
 const trends = [
-  { key: 'successRate', title: 'Recovery rate' },
+  { key: 'successRate', title: 'Success rate' },
   { key: 'meanConfidence', title: 'Confidence' },
   { key: 'reflectionQuality', title: 'Review quality' },
 ] as const;
 
-/** Charts the recovery rate, confidence and review quality over time. */
+/** Charts the success rate, confidence and review quality over time. */
 export function TrendChart({ report }: ChartProps): ReactNode {
   const series = trends.map(({ key, title }) => ({
     type: 'line' as const,

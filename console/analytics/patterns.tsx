@@ -99,7 +99,7 @@ const renderResult = (result: StrategyResult): ReactNode => (
   <>
     <InlineText text={formatFix(result.name)} />
     <Box variant="small" display="block">
-      Recovered {formatRecord(result)}
+      Worked {formatRecord(result, result.attempts)}
       {result.medianSeconds !== null && `, median ${formatSeconds(result.medianSeconds)}`}
     </Box>
   </>

@@ -53,7 +53,7 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
               Fix: ({ name }) => formatFix(name),
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
               Confidence: ({ confidence }) => formatRate(confidence),
-              Recovered: ({ counts }) => formatCounts(counts),
+              Worked: ({ counts }) => formatCounts(counts),
               'Rejected or edited': ({ counts }) => counts.rejections + counts.edits,
               'Median duration': ({ medianSeconds }) => formatSeconds(medianSeconds),
               ...(level === 'cause' && { History: renderVersion }),

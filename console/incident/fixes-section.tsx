@@ -7,6 +7,7 @@ import { formatResource } from '../../src/contracts/common/resource.ts';
 import { controlLabels } from '../../src/contracts/incidents/control.ts';
 import { attemptLabels, getPlanLabel, isSettled, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
+import { describeSuccesses } from '../../src/contracts/learning/format.ts';
 import type { UserFix } from '../../src/contracts/learning/user-fix.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { api } from '../api/client.ts';
@@ -25,7 +26,6 @@ import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraft } from '../runbooks/incident-draft.tsx';
 import { getPlanContext, listPendingApprovals } from '../view-models/approvals.ts';
 import { type Fix, findPage, listFixes } from '../view-models/fixes.ts';
-import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Lists the ways to fix an incident, except for the plans that wait for a decision in its header. */
@@ -127,11 +127,11 @@ const EarlierFix = ({
   </div>
 );
 
-const TrackRecord = ({ record: { successes, uses, recent } }: { record: Solution }): ReactNode => (
+const TrackRecord = ({ record }: { record: Solution }): ReactNode => (
   <span>
-    Earlier incidents recovered after it {successes} of {pluralize(uses, 'time')}.{' '}
-    {recent[0] && (
-      <RouterLink href={`/incidents/${encodeURIComponent(recent[0].incident)}`}>See the last time</RouterLink>
+    After this fix, earlier incidents {describeSuccesses(record, record.uses)}.{' '}
+    {record.recent[0] && (
+      <RouterLink href={`/incidents/${encodeURIComponent(record.recent[0].incident)}`}>See the last time</RouterLink>
     )}
   </span>
 );

@@ -9,7 +9,7 @@ import { toDisplayLine } from '../view-models/text.ts';
 
 const statusOptions: SelectProps.Option[] = [
   { value: 'all', label: 'Any status' },
-  { value: 'active', label: 'Active', description: 'Not recovered, mitigated or closed' },
+  { value: 'active', label: 'Active', description: 'Incidents that have not ended' },
   ...Object.entries(incidentLabels).map(([value, { name, meaning }]) => ({ value, label: name, description: meaning })),
 ];
 const severityOptions: SelectProps.Option[] = [

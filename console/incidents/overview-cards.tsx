@@ -66,7 +66,7 @@ function OutcomeCards(): ReactNode {
   const shared = { href: '/analytics', note: isError ? 'Update failed' : `Last ${periodDays} days` };
   return (
     <>
-      <Card {...shared} label="Recovery rate" value={successRate === null ? undefined : formatPercent(successRate)} />
+      <Card {...shared} label="Success rate" value={successRate === null ? undefined : formatPercent(successRate)} />
       <Card
         {...shared}
         label="Mean time to recovery"

@@ -214,7 +214,7 @@ export const knowledgeCommand = defineCommand({
       print(graph) {
         if (graph.solutions.length === 0) return printLine('No fixes found. A fix is added once its result is known.');
         printTable(
-          ['CAUSE', 'FIX', 'USES', 'RECOVERED', 'RECENT RESOURCES'],
+          ['CAUSE', 'FIX', 'USES', 'WORKED', 'RECENT RESOURCES'],
           graph.solutions.map((solution) => [
             solution.cause,
             solution.action,

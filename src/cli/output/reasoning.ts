@@ -2,6 +2,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
+import { describeSuccesses } from '../../contracts/learning/format.ts';
 import { formatUserFix } from '../../contracts/learning/user-fix.ts';
 import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { Question } from '../../contracts/llm/question.ts';
@@ -47,9 +48,7 @@ export function formatReasoning({ reasoning, summary }: IncidentDetails): string
     ...section('Related', related.map(formatPassage)),
     ...section(
       'History',
-      solutions.map(
-        ({ cause, action, successes, uses }) => `${action} for ${cause}: recovered ${successes} of ${uses}`,
-      ),
+      solutions.map((fix) => `${fix.action} for ${fix.cause}: ${describeSuccesses(fix, fix.uses)}`),
     ),
     ...section('By users', (reasoning?.userFixes ?? []).map(formatUserFix)),
     ...notes.flatMap(({ level, message }) => section(level === 'warning' ? 'Warning' : 'Note', [message])),

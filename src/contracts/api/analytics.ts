@@ -52,6 +52,8 @@ export type Phase = z.infer<typeof Phase>;
 export const PeriodMetrics = z.strictObject({
   episodes: z.int(),
   successes: z.int(),
+  /** The successes that ended as "Looks healthy". The others ended as "Recovered". */
+  looksHealthy: z.int(),
   mitigations: z.int(),
   failures: z.int(),
   unknown: z.int(),
@@ -114,6 +116,8 @@ export const StrategyResult = z.strictObject({
   name: z.string(),
   attempts: z.int(),
   successes: z.int(),
+  /** The successes that ended as "Looks healthy". The others ended as "Recovered". */
+  looksHealthy: z.int(),
   successRate: z.number(),
   medianSeconds: Metric,
 });

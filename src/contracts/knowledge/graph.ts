@@ -10,6 +10,8 @@ export const Solution = z.strictObject({
   action: z.string(),
   uses: z.int().min(1),
   successes: z.int().min(0),
+  /** The successes that ended as "Looks healthy". The others ended as "Recovered". */
+  looksHealthy: z.int().min(0),
   successRate: z.number(),
   /** The latest uses, newest first. */
   recent: z.array(StrategyUse),

@@ -124,6 +124,8 @@ export const Episode = Problem.extend({
    * counts as a failure.
    */
   outcome: z.enum(['success', 'looks_healthy', 'mitigated', 'failure', 'recurred', 'unknown', 'not_run']),
+  /** Set if the symptom ended, and nothing confirmed a recovery. The attempt then counts for ranking, and not for autonomy. */
+  isUnconfirmed: z.literal(true).optional(),
   /** Set if the problem returned within the recurrence window. */
   recurrence: z.strictObject({ at: Instant, incident: z.string(), wasFixUndone: z.boolean() }).optional(),
   observation: Observation,
@@ -137,9 +139,13 @@ export type Episode = z.infer<typeof Episode>;
 export const hasFailed = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
   outcome === 'failure' || outcome === 'recurred';
 
+/** Whether the fix removed the cause, so that the service has recovered or looks healthy. */
+export const hasWorked = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
+  outcome === 'success' || outcome === 'looks_healthy';
+
 /** Whether the symptom ended and stayed away, whether or not its cause was removed. */
 export const hasEndedSymptom = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
-  outcome === 'success' || outcome === 'looks_healthy' || outcome === 'mitigated';
+  hasWorked({ outcome }) || outcome === 'mitigated';
 
 /** Sums over the episodes of one UTC day, so that reports never scan episodes. */
 export const DailyTotals = z.strictObject({

@@ -1,4 +1,5 @@
 import type { MetricsReport, StrategyResult } from '../api/analytics.ts';
+import { formatCount } from '../common/text.ts';
 import { formatDuration } from '../common/time.ts';
 import { type RecommendedActionId, recommendedActions } from '../diagnosis/recommended-actions.ts';
 import type { Dataset } from './episode.ts';
@@ -29,13 +30,28 @@ export function formatFix(name: string): string {
 export const describeChance = (isSignificant: boolean): string =>
   isSignificant ? 'Unlikely to be chance' : 'Could be chance';
 
-/** Formats a record, such as `11 of 12 (92%)`. */
-export const formatRecord = ({ successes, attempts }: Pick<StrategyResult, 'successes' | 'attempts'>): string =>
-  attempts === 0 ? missing : `${successes} of ${attempts} (${formatRate(successes / attempts)})`;
+type Successes = Pick<StrategyResult, 'successes' | 'looksHealthy'>;
+
+/** Says how often a fix has worked, such as `recovered 2 and looked healthy 1 of 4 times`. */
+export function describeSuccesses({ successes, looksHealthy }: Successes, runs: number): string {
+  const recovered = successes - looksHealthy;
+  const parts = [
+    (recovered > 0 || looksHealthy === 0) && `recovered ${recovered}`,
+    looksHealthy > 0 && `looked healthy ${looksHealthy}`,
+  ];
+  return `${parts.filter(Boolean).join(' and ')} of ${formatCount(runs, 'time')}`;
+}
+
+/** Formats how often a fix has worked, such as `11 of 12 (92%), of which 3 looked healthy`. */
+export function formatRecord({ successes, looksHealthy }: Successes, attempts: number): string {
+  if (attempts === 0) return missing;
+  const unconfirmed = looksHealthy > 0 ? `, of which ${looksHealthy} looked healthy` : '';
+  return `${successes} of ${attempts} (${formatRate(successes / attempts)})${unconfirmed}`;
+}
 
 /** Formats a strategy's known results, such as `1 of 4 (25%), 2 mitigated`. */
-export const formatCounts = ({ successes, mitigations, failures }: StrategyCounts): string =>
-  formatRecord({ successes, attempts: successes + mitigations + failures }) +
+export const formatCounts = ({ successes, looksHealthy, mitigations, failures }: StrategyCounts): string =>
+  formatRecord({ successes, looksHealthy }, successes + mitigations + failures) +
   (mitigations > 0 ? `, ${mitigations} mitigated` : '');
 
 const formatPoints = (change: number | null): string =>
@@ -52,12 +68,16 @@ export type KeyMetric = [label: string, value: string, note: string];
 /** Lists whether fixes work, how fast, and whether they last. */
 export const listOutcomeMetrics = (report: MetricsReport): KeyMetric[] => [
   [
-    'Recovery rate',
+    'Success rate',
     formatRate(report.successRate),
-    `${report.successes} recovered, ${report.mitigations} mitigated, ${report.failures} failed, ${report.unknown} unknown`,
+    `${report.successes - report.looksHealthy} recovered, ${report.looksHealthy} looked healthy, ${report.mitigations} mitigated, ${report.failures} failed, ${report.unknown} unknown`,
   ],
-  ['Time to recovery', formatSeconds(report.mttrSeconds), 'Mean time from the alert to a verified fix (MTTR)'],
-  ['Problems that returned', String(report.recurrences), 'Soon after a recovery'],
+  [
+    'Time to recovery',
+    formatSeconds(report.mttrSeconds),
+    'Mean time from the alert until a fix has ended the symptoms (MTTR)',
+  ],
+  ['Problems that returned', String(report.recurrences), 'Soon after a fix had worked'],
 ];
 
 /** Lists how well Mendgate learns and estimates its own success. */
@@ -67,8 +87,8 @@ export const listLearningMetrics = (report: MetricsReport): KeyMetric[] => [
     String(report.episodes),
     `${report.autoApproved} auto-approved, ${report.notRun} not run, ${report.fixedAnotherWay} fixed another way`,
   ],
-  ['Recovery rate trend', formatPoints(report.learningVelocity), describeTrend(report.learningVelocityPValue)],
+  ['Success rate trend', formatPoints(report.learningVelocity), describeTrend(report.learningVelocityPValue)],
   ['Mean confidence', formatRate(report.meanConfidence), `Off by ${formatRate(report.calibrationError)} on average`],
   ['Review quality', formatRate(report.reflectionQuality), "How complete Mendgate's reviews of its attempts are"],
-  ['New fixes', String(report.strategiesLearned), 'Led to a recovery for the first time'],
+  ['New fixes', String(report.strategiesLearned), 'Worked for the first time'],
 ];

@@ -23,8 +23,8 @@ export function formatScope(scope: StrategyScope): string {
 /** Weighted evidence for and against a strategy's ending the symptom, decayed to the time `at`. */
 export const Weights = z.strictObject({
   good: z.number(),
-  /** The part of `good` from fixes that users ran. */
-  byUsers: z.number().optional(),
+  /** The part of `good` that earns no autonomy, because a user ran the fix or nothing confirmed the recovery. */
+  unearned: z.number().optional(),
   bad: z.number(),
   at: Instant,
 });
@@ -34,6 +34,8 @@ export type Weights = z.infer<typeof Weights>;
 export const StrategyCounts = z.strictObject({
   attempts: z.int(),
   successes: z.int(),
+  /** The successes that ended as "Looks healthy". The others ended as "Recovered". */
+  looksHealthy: z.int(),
   mitigations: z.int(),
   failures: z.int(),
   unknown: z.int(),
@@ -86,13 +88,13 @@ export const Strategy = z.strictObject({
   version: z.int(),
   counts: StrategyCounts,
   weights: Weights,
-  /** The seconds from execution to verified recovery of the latest 50 successes, oldest first. */
+  /** The seconds from execution to the verdict of the latest 50 successes, oldest first. */
   durations: z.array(z.number()),
   /** The latest 50 results that count toward autonomy. A revocation clears them. */
   results: z.array(z.boolean()),
   /** The latest 10 runs, newest first. */
   recent: z.array(StrategyUse),
-  /** The latest 50 connections that a runbook has worked on. Autonomy covers no others. */
+  /** The latest 50 connections on which a runbook has led to a confirmed recovery. Autonomy covers no others. */
   connections: z.array(z.string()),
   /** The most recently used fixes. Only at the `resource` level. */
   fixes: z.array(FixRecord),

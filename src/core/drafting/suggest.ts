@@ -243,11 +243,11 @@ function explainNoSteps({ title, chunks }: Topic, reason: string): string {
 }
 
 function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: string | undefined): Draft | undefined {
-  const recovered = remediations
+  const worked = remediations
     .filter(({ outcome, recovery }) => isHealthyAgain(outcome) && recovery !== 'unrelated')
     .map(({ proposal }) => proposal);
   const proposal = proposals.find(
-    ({ id, plan }) => recovered.includes(id) && (cause === undefined || plan.pattern === cause),
+    ({ id, plan }) => worked.includes(id) && (cause === undefined || plan.pattern === cause),
   );
   const action = proposal && findAction(proposal.plan.action.id);
   if (proposal === undefined || action === undefined || hasRawParams(action.id)) return undefined;

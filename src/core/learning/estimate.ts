@@ -14,9 +14,9 @@ const maxInheritedStrength = 4;
 const requiredStreak = 10;
 
 /** Returns what weights are worth at a later time. */
-function decay({ good, byUsers = 0, bad, at }: Weights, now: Instant, { halfLifeDays }: Decay) {
+function decay({ good, unearned = 0, bad, at }: Weights, now: Instant, { halfLifeDays }: Decay) {
   const factor = 0.5 ** (Math.max(0, secondsBetween(at, now)) / (halfLifeDays * 86_400));
-  return { good: good * factor, byUsers: byUsers * factor, bad: bad * factor, at: now };
+  return { good: good * factor, unearned: unearned * factor, bad: bad * factor, at: now };
 }
 
 /** Adds weights from different times. The result is never negative. */
@@ -24,21 +24,21 @@ export function addWeights(a: Weights, b: Weights, settings: Decay): Weights {
   const at = secondsBetween(b.at, a.at) > 0 ? a.at : b.at;
   const [left, right] = [decay(a, at, settings), decay(b, at, settings)];
   const [good, bad] = [Math.max(0, left.good + right.good), Math.max(0, left.bad + right.bad)];
-  const byUsers = Math.min(good, left.byUsers + right.byUsers);
-  return { good, ...(byUsers > 0 && { byUsers }), bad, at };
+  const unearned = Math.min(good, left.unearned + right.unearned);
+  return { good, ...(unearned > 0 && { unearned }), bad, at };
 }
 
 /** Returns the weights that cancel these. */
-export const negate = ({ good, byUsers, bad, at }: Weights): Weights => ({
+export const negate = ({ good, unearned, bad, at }: Weights): Weights => ({
   good: -good,
-  ...(byUsers && { byUsers: -byUsers }),
+  ...(unearned && { unearned: -unearned }),
   bad: -bad,
   at,
 });
 
-/** Leaves out the successes of the fixes that users ran. Their failures still count. */
-export const omitUserSuccesses = ({ good, byUsers = 0, bad, at }: Weights): Weights => ({
-  good: good - byUsers,
+/** Leaves out the successes that earn no autonomy. All failures still count. */
+export const omitUnearned = ({ good, unearned = 0, bad, at }: Weights): Weights => ({
+  good: good - unearned,
   bad,
   at,
 });

@@ -3,6 +3,7 @@ import type { Solution } from '../../contracts/knowledge/graph.ts';
 import type { Problem } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
 import { commandActionId } from '../../contracts/remediation/command.ts';
+import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { indexes, keys, learningPartition, prefixes } from '../platform/store/keys.ts';
 import { iterateList, listItems } from '../platform/store/read.ts';
@@ -50,8 +51,8 @@ export async function listStrategies(store: Store, { tenant, dataset, cause }: G
   return found;
 }
 
-function toSolution({ cause, name, counts: { successes, failures }, recent }: Strategy): Solution {
+function toSolution({ cause, name, counts: { successes, looksHealthy, failures }, recent }: Strategy): Solution {
   const uses = successes + failures;
-  const known = recent.filter(({ outcome }) => outcome === 'recovered' || outcome === 'not_recovered');
-  return { cause, action: name, uses, successes, successRate: successes / uses, recent: known };
+  const known = recent.filter(({ outcome }) => isHealthyAgain(outcome) || outcome === 'not_recovered');
+  return { cause, action: name, uses, successes, looksHealthy, successRate: successes / uses, recent: known };
 }

@@ -1,6 +1,7 @@
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Episode, Problem } from '../../contracts/learning/episode.ts';
+import { hasWorked } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy, type WeightChange } from '../../contracts/learning/strategy.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -71,7 +72,7 @@ export async function buildEpisodeWrites(
     result.writes.push(upsertItem(schemas.strategy, strategyKey, before, after));
     if (after.autonomy?.status !== before?.value.autonomy?.status) result.autonomyChanges.push(after);
     if (scope.level !== 'cause' || !hasWeight(contribution.change.weights)) continue;
-    isNewStrategy = episode.outcome === 'success' && after.counts.successes + after.counts.recurrences === 1;
+    isNewStrategy = hasWorked(episode) && after.counts.successes + after.counts.recurrences === 1;
     result.writes.push(buildVersionWrite(after, describeEpisode(episode), [contribution.change], settings));
   }
   const counted = { ...episode, learned: (!isLateResult && previous?.learned) || { isNewStrategy } };

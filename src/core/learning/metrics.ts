@@ -68,6 +68,7 @@ function computeMetrics(sums: Sums): PeriodMetrics {
   return {
     episodes: get('episodes'),
     successes: get('successes'),
+    looksHealthy: get('looksHealthy'),
     mitigations: get('mitigations'),
     failures: get('failures'),
     unknown: get('unknown'),

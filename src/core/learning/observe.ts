@@ -88,6 +88,7 @@ export function observeAttempt(attempt: Attempt): Episode | undefined {
     ...(byUser.length > 0 && { isByUser: true, ranBy: findRunner(byUser) }),
     comment: comment && truncateText(redactText(comment), 400),
     outcome,
+    ...(hasEndedSymptom({ outcome }) && attempt.verification?.verdict !== 'recovered' && { isUnconfirmed: true }),
     observation: buildObservation(attempt, outcome),
   };
 }

@@ -1,5 +1,7 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { formatCount } from '../../contracts/common/text.ts';
 import { type AppliedFix, hasFailed } from '../../contracts/learning/episode.ts';
+import { describeSuccesses } from '../../contracts/learning/format.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
 import { commandActionId } from '../../contracts/remediation/command.ts';
@@ -7,7 +9,7 @@ import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
-import { addWeights, estimateSuccess, negate, omitUserSuccesses, refineEstimate } from './estimate.ts';
+import { addWeights, estimateSuccess, negate, omitUnearned, refineEstimate } from './estimate.ts';
 import { getStrategyName, hashFix } from './fixes.ts';
 import type { History } from './history.ts';
 import { countRecoveries } from './strategies.ts';
@@ -137,8 +139,8 @@ function assess(candidate: RankedCandidate, first: Plan, history: History) {
   const { plan, records } = candidate;
   const { strategies, attempts } = history;
   const estimate = estimatePlan(candidate, first, history, (weights) => weights);
-  // The confidence can decide an auto-approval, which a fix that a user ran must not earn.
-  const earned = estimatePlan(candidate, first, history, omitUserSuccesses);
+  // The confidence can decide an auto-approval, which only Mendgate's own confirmed recoveries may earn.
+  const earned = estimatePlan(candidate, first, history, omitUnearned);
   const lastFailure = attempts.findLast(hasFailed);
   const record = describeRecord(records);
   const strategy: StrategyChoice = {
@@ -180,17 +182,17 @@ function describeRecord({ cause, namespace, resource, fix }: Records): string | 
   const { record, place } = places.find((item) => hasHistory(item.record)) ?? {};
   if (record === undefined) return undefined;
   const { successes, mitigations, failures, rejections, edits } = record.counts;
-  const runs = formatTimes(successes + mitigations + failures);
+  const runs = successes + mitigations + failures;
   const parts = [
-    ...(successes > 0 || (failures > 0 && mitigations === 0) ? [`recovered ${successes} of ${runs}`] : []),
-    ...(mitigations > 0 ? [`mitigated ${mitigations} of ${runs}`] : []),
+    ...(successes > 0 || (failures > 0 && mitigations === 0) ? [describeSuccesses(record.counts, runs)] : []),
+    ...(mitigations > 0 ? [`mitigated ${mitigations} of ${formatTimes(runs)}`] : []),
     ...(rejections + edits > 0 ? [`declined ${formatTimes(rejections + edits)}`] : []),
   ];
   const others = record === fix ? (resource?.counts.failures ?? 0) - failures : 0;
   return `${parts.join(' and ')} ${place}${others > 0 ? `, where other values failed ${formatTimes(others)}` : ''}`;
 }
 
-const formatTimes = (count: number): string => (count === 1 ? '1 time' : `${count} times`);
+const formatTimes = (count: number): string => formatCount(count, 'time');
 
 /** Returns why earlier outcomes and decisions rule a plan out, as a clause, or undefined if they do not. */
 function findExclusion(plan: Plan, history: History): string | undefined {

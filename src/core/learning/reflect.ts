@@ -2,7 +2,13 @@ import { mean } from 'simple-statistics';
 import * as z from 'zod';
 import { truncateText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
-import { type Episode, type FailureMode, hasEndedSymptom, type Reflection } from '../../contracts/learning/episode.ts';
+import {
+  type Episode,
+  type FailureMode,
+  hasEndedSymptom,
+  hasWorked,
+  type Reflection,
+} from '../../contracts/learning/episode.ts';
 import { formatFix } from '../../contracts/learning/format.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
@@ -63,6 +69,8 @@ function explainOutcome({ outcome, decision, observation: { failureMode = 'unhea
   if (outcome === 'unknown') return 'There is no evidence of recovery or failure, so the attempt counts as neither.';
   if (outcome === 'mitigated') return 'The symptom ended, but its cause remains.';
   if (outcome === 'success') return `The incident recovered ${Math.round(seconds.total ?? 0)} seconds after it opened.`;
+  if (outcome === 'looks_healthy')
+    return 'The service looks healthy. That raises the rank of the fix, and does not count toward autonomy.';
   if (decision === 'replaced')
     return 'An approver selected an alternative, which does not lower the rank of this plan.';
   return decision === 'expired'
@@ -80,7 +88,7 @@ const describeRecords = (records: readonly Strategy[]): string[] =>
     );
 
 function suggest({ outcome, strategy, observation }: Subject): Reflection['suggestions'] {
-  if (outcome === 'success') return [{ kind: 'prefer', strategy, reason: 'Use it again for this problem.' }];
+  if (hasWorked({ outcome })) return [{ kind: 'prefer', strategy, reason: 'Use it again for this problem.' }];
   if (outcome !== 'failure') return [];
   return observation.failureMode === 'cause_persisted'
     ? [{ kind: 'prefer', strategy, reason: 'Try it with other values, if the evidence supports any.' }]

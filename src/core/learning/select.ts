@@ -60,7 +60,7 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
           ...call,
           // Someone may have chosen these values for that incident alone.
           source: 'earlier',
-          reason: `Incident ${last?.incident} ${isMitigation ? 'was mitigated' : 'recovered'} after the same change.`,
+          reason: `The same change ${isMitigation ? 'mitigated' : 'ended'} incident ${last?.incident}.`,
         };
         const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
         const isSame =

@@ -1,6 +1,6 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { attemptLabels } from '../../contracts/incidents/lifecycle.ts';
-import { type Episode, hasEndedSymptom, hasFailed, type Problem } from '../../contracts/learning/episode.ts';
+import { type Episode, hasEndedSymptom, hasFailed, hasWorked, type Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import {
   type FixRecord,
@@ -25,6 +25,7 @@ const maxConnections = 50;
 const noCounts: StrategyCounts = {
   attempts: 0,
   successes: 0,
+  looksHealthy: 0,
   mitigations: 0,
   failures: 0,
   unknown: 0,
@@ -73,7 +74,8 @@ export function createStrategy(
 
 const countEpisode = ({ outcome, decision }: Episode): StrategyCounts => ({
   attempts: Number(outcome !== 'not_run'),
-  successes: Number(outcome === 'success'),
+  successes: Number(hasWorked({ outcome })),
+  looksHealthy: Number(outcome === 'looks_healthy'),
   mitigations: Number(outcome === 'mitigated'),
   failures: Number(hasFailed({ outcome })),
   unknown: Number(outcome === 'unknown'),
@@ -91,6 +93,9 @@ function addCounts(a: StrategyCounts, b: StrategyCounts, sign = 1): StrategyCoun
 /** Counts the runs that ended the symptom, whether or not they removed its cause. */
 export const countRecoveries = ({ successes, mitigations }: StrategyCounts): number => successes + mitigations;
 
+/** Whether a success counts toward autonomy: Mendgate ran the fix itself, and confirmed the recovery. */
+const isEarned = ({ isByUser, isUnconfirmed }: Episode): boolean => !isByUser && !isUnconfirmed;
+
 /** What an episode, or a revision of one, adds to its strategy. */
 export interface Contribution {
   episode: Episode;
@@ -106,7 +111,7 @@ export function getContribution(episode: Episode, previous: Episode | undefined)
   const declines = episode.decision === 'replaced' ? 0 : counts.rejections + counts.edits;
   const good = countRecoveries(counts);
   const bad = counts.failures + declines * rejectionWeight;
-  const weights = { good, ...(episode.isByUser && { byUsers: good }), bad, at };
+  const weights = { good, ...(!isEarned(episode) && { unearned: good }), bad, at };
   const problem = { tenant, dataset, cause, cluster, resource };
   return { episode, counts, change: { problem, fix: fix.hash, weights } };
 }
@@ -139,7 +144,7 @@ export function applyContribution(
 ): Strategy {
   const { episode, counts, change } = contribution;
   const duration = countRecoveries(counts) > 0 ? getDuration(episode) : undefined;
-  const connections = countRecoveries(counts) > 0 && !episode.isByUser ? (episode.connections ?? []) : [];
+  const connections = countRecoveries(counts) > 0 && isEarned(episode) ? (episode.connections ?? []) : [];
   const counted: Strategy = {
     ...strategy,
     version: strategy.version + Number(hasWeight(change.weights)),
@@ -198,17 +203,18 @@ function updateAutonomy(
   { suggestAutonomy }: LearningSettings,
 ): Partial<Strategy> {
   const at = episode.recurrence?.at ?? episode.at;
+  const isEligible = episode.canEarnAutonomy && isEarned(episode);
   if (counts.failures + counts.rejections + counts.edits > 0) {
     if (autonomy?.status === 'granted' || autonomy?.wasRevoked)
       return { results: [], autonomy: { status: 'revoked', at, reason: describeEpisode(episode) } };
-    const wasCounted = countRecoveries(counts) < 0 && episode.canEarnAutonomy && earlier.includes(true);
+    const wasCounted = countRecoveries(counts) < 0 && isEligible && earlier.includes(true);
     const kept = wasCounted ? earlier.toSpliced(earlier.lastIndexOf(true), 1) : earlier;
     return {
       results: [...kept, false].slice(-maxResults),
       ...(autonomy?.status === 'suggested' && { autonomy: undefined }),
     };
   }
-  if (countRecoveries(counts) <= 0 || !episode.canEarnAutonomy) return {};
+  if (countRecoveries(counts) <= 0 || !isEligible) return {};
   const results = [...earlier, true].slice(-maxResults);
   if (scope.level === 'cause' || autonomy?.status === 'granted') return { results };
   if (!isProvenReliable(results, suggestAutonomy)) return { results };

@@ -1,5 +1,11 @@
 import { Phase } from '../../contracts/api/analytics.ts';
-import { type DailyTotals, type Episode, hasEndedSymptom, hasFailed } from '../../contracts/learning/episode.ts';
+import {
+  type DailyTotals,
+  type Episode,
+  hasEndedSymptom,
+  hasFailed,
+  hasWorked,
+} from '../../contracts/learning/episode.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
@@ -26,7 +32,8 @@ export function addSums(sums: Sums, terms: Sums, sign = 1): void {
 
 const getTerms = (episode: Episode): Sums => ({
   episodes: 1,
-  successes: Number(hasVerdict(episode) && episode.outcome === 'success'),
+  successes: Number(hasVerdict(episode) && hasWorked(episode)),
+  looksHealthy: Number(hasVerdict(episode) && episode.outcome === 'looks_healthy'),
   mitigations: Number(episode.outcome === 'mitigated'),
   failures: Number(hasVerdict(episode) && hasFailed(episode)),
   unknown: Number(isFromPlan(episode) && episode.outcome === 'unknown'),

@@ -2,6 +2,7 @@ import { gammaln, median, sum } from 'simple-statistics';
 import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../../contracts/api/analytics.ts';
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { Episode } from '../../../contracts/learning/episode.ts';
+import { hasWorked } from '../../../contracts/learning/episode.ts';
 import { formatFix, formatRecord } from '../../../contracts/learning/format.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
@@ -122,12 +123,13 @@ const formatShare = (count: number, total: number, expected: number): string =>
 function listResults(episodes: readonly Episode[]): StrategyResult[] {
   return [...Map.groupBy(episodes.filter(hasVerdict), ({ strategy }) => strategy)].map(([name, uses]) => {
     const attempts = keepFirst(uses, ({ incident }) => incident);
-    const successes = attempts.filter(({ outcome }) => outcome === 'success');
+    const successes = attempts.filter(hasWorked);
     const durations = successes.flatMap((episode) => getDuration(episode) ?? []);
     return {
       name,
       attempts: attempts.length,
       successes: successes.length,
+      looksHealthy: successes.filter(({ outcome }) => outcome === 'looks_healthy').length,
       successRate: successes.length / attempts.length,
       medianSeconds: durations.length === 0 ? null : median(durations),
     };
@@ -143,7 +145,7 @@ function compareStrategies(cause: string, episodes: readonly Episode[]): Compari
     results.slice(index + 1).map((second): Comparison => {
       const attempts = first.attempts + second.attempts;
       const oneSided = testOverlap(first.successes, attempts, first.successes + second.successes, first.attempts);
-      const message = `${formatFix(first.name)} recovered ${formatRecord(first)}; ${formatFix(second.name)} recovered ${formatRecord(second)}`;
+      const message = `${formatFix(first.name)} worked ${formatRecord(first, first.attempts)}; ${formatFix(second.name)} worked ${formatRecord(second, second.attempts)}`;
       // Doubled, because the data chose the direction.
       return { kind: 'strategy', cause, first, second, message, pValue: Math.min(1, 2 * oneSided), ...uncorrected };
     }),

@@ -8,7 +8,7 @@ import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
 import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
 import { attemptLabels, getStatusName, hasEnded, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
-import { hasFailed } from '../../../contracts/learning/episode.ts';
+import { hasFailed, hasWorked } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { getOrigin } from '../../../contracts/remediation/plan.ts';
@@ -114,6 +114,7 @@ function formatDiff(diff: string): string {
 const formatTime = (at: Instant): string => at.slice(0, 19).replace('T', ' ');
 
 function describeSummary({ incident, summary }: IncidentDetails, durations: IncidentDurations): string[] {
+  const end = incident.status === 'looks_healthy' ? 'To looking healthy' : 'To recovery';
   const { triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds } = durations;
   return [
     summary ? `${escapeText(summary.text)} _(${opinionLabel})_` : '',
@@ -124,7 +125,7 @@ function describeSummary({ incident, summary }: IncidentDetails, durations: Inci
       `First alert: ${formatTime(durations.receivedAt)} UTC, from ${incident.source}`,
     ]),
     formatTable(
-      ['Time to triage', 'To diagnosis', 'To first plan', 'To execution', 'To recovery'],
+      ['Time to triage', 'To diagnosis', 'To first plan', 'To execution', end],
       [[triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds].map(formatSeconds)],
     ),
   ];
@@ -199,7 +200,7 @@ const describeLessons = ({ episodes = [] }: IncidentDetails): string[] => [
 function listActionItems({ incident, episodes = [] }: IncidentDetails): string[] {
   const gaps = incident.diagnosis?.evidenceGaps ?? [];
   const items = episodes.flatMap(({ outcome, fix, recurrence, observation }) => [
-    outcome === 'success' && `Make sure that the next deployment keeps this change: ${fix.title}`,
+    hasWorked({ outcome }) && `Make sure that the next deployment keeps this change: ${fix.title}`,
     outcome === 'mitigated' && `Remove the cause, and then review this mitigation: ${fix.title}`,
     outcome === 'unknown' && `Check whether this change worked: ${fix.title}`,
     hasFailed({ outcome }) && `Review why this change did not solve the problem: ${fix.title}`,
