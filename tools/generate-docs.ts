@@ -174,7 +174,7 @@ function renderLifecycle(): string {
       Object.values(labels).map(({ name, meaning }) => [name, meaning]),
     );
   return [
-    ['```mermaid', 'stateDiagram-v2', '  state "recovered or mitigated" as recovered', ...edges, '```'].join('\n'),
+    ['```mermaid', 'stateDiagram-v2', '  state "looks healthy" as looks_healthy', ...edges, '```'].join('\n'),
     renderLabels('Status of an incident', incidentLabels),
     renderLabels('Status of a plan', planLabels),
     renderLabels('Status of a step', stepLabels),
