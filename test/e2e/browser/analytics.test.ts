@@ -25,12 +25,17 @@ test('an owner explores the history, rolls back a strategy, grants autonomy and 
   await page.getByText('No fixes in this period').waitFor();
   await addHistory(server);
   await page.reload();
-  const { successes, mitigations, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics'));
-  await expectScreen('overview', `${successes} recovered, ${mitigations} mitigated, ${failures} failed`);
+  const { successes, looksHealthy, mitigations, failures } = MetricsReport.parse(
+    await server.get('/api/v1/analytics/metrics'),
+  );
+  await expectScreen(
+    'overview',
+    `${successes - looksHealthy} recovered, ${looksHealthy} looked healthy, ${mitigations} mitigated, ${failures} failed`,
+  );
   await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
   expect(await page.getByRole('main').textContent()).not.toMatch(/Review quality|pod\.image/);
   await click('tab', 'Details');
-  await page.getByText('Recovery rate trend').waitFor();
+  await page.getByText('Success rate trend').waitFor();
   await expectScreen('details', 'Nightly workload');
   await page.getByRole('table', { name: 'Fixes compared' }).getByText('Unlikely to be chance').waitFor();
   expect(await page.getByRole('main').textContent()).not.toMatch(/p [=<] \d|corrected for|significant/i);

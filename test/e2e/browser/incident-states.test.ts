@@ -171,7 +171,7 @@ const expire = async (server: HttpTestServer) => void (await server.until('a pla
 test.for([
   ['rejected', 'escalated: not fixed', (server: HttpTestServer) => decide(server, 'rejected')],
   ['expired', 'escalated: not fixed', expire],
-  ['kept', 'escalated: applied, not verified', (server: HttpTestServer) => stopVerifying(server, 'keep')],
+  ['kept', 'escalated: not verified', (server: HttpTestServer) => stopVerifying(server, 'keep')],
   ['rolled-back', 'escalated: fix rolled back', (server: HttpTestServer) => stopVerifying(server, 'roll_back')],
 ] as const)('the page of a plan that is %s says "%s"', { timeout: 600_000 }, async ([name, status, endPlan]) => {
   const server = await startTestServer();

@@ -46,6 +46,29 @@ const recovered: Parts = {
   remediation: { status: 'ended', outcome: 'recovered' },
   operation: { outcome: 'done' },
 };
+const verified = (verification: object, canQuote = true) => ({
+  canQuote,
+  verifications: new Map([['p', { checks: 3, indicators: [], message: 'It needs 45 requests.', ...verification }]]),
+});
+const looksHealthy: Parts = {
+  ...recovered,
+  incident: { status: 'looks_healthy' },
+  remediation: { status: 'ended', outcome: 'looks_healthy' },
+  facts: verified({ verdict: 'looks_healthy' }),
+};
+const verifying = (verification: object, canQuote = true): Parts => ({
+  ...recovered,
+  incident: { status: 'running' },
+  remediation: { status: 'verifying' },
+  facts: verified(verification, canQuote),
+});
+const confirming = { verdict: 'looks_healthy', reason: 'confirming', expectedSeconds: 120 };
+const endedAs = (outcome: string, facts = {}): Parts => ({
+  ...recovered,
+  incident: { status: 'escalated' },
+  remediation: { status: 'ended', outcome },
+  facts,
+});
 const escalated = (incident: object, facts?: object): Parts => ({
   incident: { status: 'escalated', remediations: [], ...incident },
   facts: { proposals: [], ...facts },
@@ -273,6 +296,60 @@ test.for<[string, Parts, object]>([
     'a merged incident',
     { incident: { status: 'closed', mergedInto: 'J' } },
     { label: 'Merged', ...commands('mendgate incidents show J') },
+  ],
+  [
+    'an incident that looks healthy',
+    looksHealthy,
+    {
+      state: 'looks_healthy',
+      label: 'Looks healthy',
+      done: ['Looks healthy after "Fix", at 2026-03-01 12:00 UTC.', 'It needs 45 requests.'],
+      next: { text: 'No action is needed.' },
+    },
+  ],
+  [
+    'what would confirm a recovery to a channel, without the message of the verdict',
+    { ...looksHealthy, facts: verified({ verdict: 'looks_healthy' }, false) },
+    { done: [expect.any(String), expect.stringMatching(/^To confirm a recovery, Mendgate needs/)] },
+  ],
+  [
+    'a mitigation that looks healthy',
+    {
+      ...looksHealthy,
+      incident: { status: 'looks_healthy', isMitigated: true },
+      remediation: { ...looksHealthy.remediation, recovery: 'mitigated' },
+    },
+    { label: 'Mitigated', done: [expect.stringMatching(/^Mitigated by "Fix"/), 'It needs 45 requests.'] },
+  ],
+  [
+    'a recovery that may still be confirmed',
+    verifying(confirming),
+    { state: 'verifying', label: 'Looks healthy', next: { text: 'No action is needed. It needs 45 requests.' } },
+  ],
+  [
+    'to a channel when a confirmation is expected',
+    verifying(confirming, false),
+    { next: { text: expect.stringMatching(/^No action is needed\. To confirm .* is expected in 2 min/) } },
+  ],
+  [
+    'to a channel when a pending verdict is expected',
+    verifying({ verdict: 'pending', expectedSeconds: 40 }, false),
+    { next: { text: expect.stringMatching(/verifies the fix\. A verdict is expected in 40 s/) } },
+  ],
+  [
+    'a fix that is still failing',
+    endedAs('kept'),
+    { label: 'Still failing', done: [expect.stringMatching(/Result: still failing\. It stays in effect\.$/)] },
+  ],
+  [
+    'a fix that is not verified',
+    endedAs('unverified'),
+    { label: 'Not verified', done: [expect.stringMatching(/Result: not verified\.$/)] },
+  ],
+  [
+    'to a channel that a fix did harm',
+    endedAs('failed', verified({ verdict: 'worse' }, false)),
+    { done: [expect.stringContaining('Result: worse.')] },
   ],
   [
     'an approval by policy',

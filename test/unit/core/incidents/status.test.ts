@@ -18,6 +18,11 @@ const remediation = (outcome: RemediationOutcome, status: Remediation['status'] 
 describe('deriveFinalStatus', () => {
   test.for<[RemediationOutcome[], string]>([
     [['recovered'], 'recovered'],
+    [['looks_healthy'], 'looks_healthy'],
+    [['looks_healthy', 'recovered'], 'recovered'],
+    [['kept', 'looks_healthy'], 'looks_healthy'],
+    [['looks_healthy', 'withdrawn'], 'closed'],
+    [['recovered', 'unverified'], 'escalated'],
     // Recovery was not verified, so the incident is only closed.
     [['withdrawn'], 'closed'],
     [['recovered', 'withdrawn'], 'closed'],

@@ -43,6 +43,7 @@ function rankAfter(successes: number, name: string, ...candidates: [action: stri
   const counts = {
     attempts: 4,
     successes,
+    looksHealthy: 0,
     mitigations: 0,
     failures: 4 - successes,
     unknown: 0,
@@ -77,7 +78,15 @@ test('failures elsewhere do not put an untried action first that makes the same 
   expect(first?.action.id).toBe('workload.set-image');
 });
 
-/** Records a plan's results on its resource, one a day until `now`: `+` is a success, `~` a mitigation and `-` a failure. */
+const resultFields: Record<string, Partial<Episode>> = {
+  '+': { outcome: 'success' },
+  h: { outcome: 'looks_healthy', isUnconfirmed: true },
+  '~': { outcome: 'mitigated' },
+  m: { outcome: 'mitigated', isUnconfirmed: true },
+  '-': { outcome: 'failure' },
+};
+
+/** Records a plan's results on its resource, one a day until `now`. Each is a key of `resultFields`. */
 function recordResults(plan: Plan, results: string, now: string): Strategy {
   const problem = { tenant: 'acme', dataset: 'live', cause: 'any', cluster: 'prod', resource: plan.target } as const;
   const fix = { title: plan.title, hash: hashFix(plan), call: plan.action };
@@ -86,8 +95,8 @@ function recordResults(plan: Plan, results: string, now: string): Strategy {
   let strategy = createStrategy(problem, scope, plan.action.id, toInstant(0));
   for (const [day, result] of [...results].entries()) {
     const at = addSeconds(now, (day - results.length) * 86_400);
-    const outcome = { '+': 'success', '~': 'mitigated' }[result] ?? 'failure';
-    const episode = { ...problem, fix, observation, at, outcome, canEarnAutonomy: true } as Episode;
+    const fields = { connections: ['db'], canEarnAutonomy: true, ...resultFields[result] };
+    const episode = { ...problem, fix, observation, at, ...fields } as Episode;
     strategy = applyContribution(strategy, getContribution(episode, undefined), learning);
   }
   return strategy;
@@ -96,6 +105,7 @@ function recordResults(plan: Plan, results: string, now: string): Strategy {
 test.each([
   ['+', '-'],
   ['+', ''],
+  ['h', ''],
   ['', '+-'],
   ['++++++++-', '----+'],
   ['++++++++-', ''],
@@ -152,4 +162,31 @@ test('a mitigation gains confidence and can run under autonomy only if no plan r
 test('mitigations count toward autonomy, but not as successes', () => {
   const strategy = recordResults(planImage('cart:3', 'cart:2'), '~'.repeat(21), today);
   expect(strategy).toMatchObject({ counts: { successes: 0, mitigations: 21 }, autonomy: { status: 'suggested' } });
+});
+
+test.each(['h', 'm'])('however often a fix ends as "%s", it earns no autonomy', (result) => {
+  const results = result.repeat(30);
+  const { autonomy, ...strategy } = recordResults(planImage('cart:3', 'cart:2'), results, today);
+  expect(autonomy).toBeUndefined();
+  expect(strategy).toMatchObject({ results: [], connections: [] });
+  expect(rankKinds({ fix: results })[0]?.confidence).toBe(kinds.fix.confidence);
+});
+
+test.each([
+  ['hh', 'looked healthy 2 of 2 times here'],
+  ['+h-', 'recovered 1 and looked healthy 1 of 3 times here'],
+  ['-', 'recovered 0 of 1 time here'],
+])('after the results "%s", the basis of a plan says: %s', (results, basis) => {
+  expect(rankKinds({ fix: results })[0]?.basis.split('; ')[0]).toBe(basis);
+});
+
+test('if a fix looked healthy and its problem returns, the confirmed recoveries still count', () => {
+  const plan = planImage('cart:3', 'cart:2');
+  const fix = { title: plan.title, hash: hashFix(plan), call: plan.action };
+  const episode = { fix, observation: {}, at: today, canEarnAutonomy: true, ...resultFields.h } as Episode;
+  const revision = getContribution({ ...episode, outcome: 'recurred' }, episode);
+  expect(applyContribution(recordResults(plan, '+h', today), revision, learning)).toMatchObject({
+    counts: { successes: 1, looksHealthy: 0, failures: 1 },
+    results: [true, false],
+  });
 });
