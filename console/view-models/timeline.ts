@@ -1,7 +1,7 @@
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { isAsking } from '../../src/contracts/decision/steps.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
-import { attemptLabels, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
+import { attemptLabels, findVerdictLabel, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
 import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
@@ -41,7 +41,7 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   steps_observed: 'Mendgate saw the change',
   execution_blocked: 'Waiting for another plan',
   operation_pending: 'Operation in progress',
-  verification_completed: 'Recovery checked',
+  verification_completed: 'Fix checked',
 };
 /** The titles that differ if a request asks a user to run steps, because nobody approves those. */
 const userStepTitles: typeof titles = {
@@ -163,6 +163,8 @@ export function listNextSteps({ incident, approvalRequests, overview: { state, l
 function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequest, 'userSteps'>): string {
   const verdict =
     event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
+  const result = event === 'verification_completed' ? findVerdictLabel(detail.verdict) : undefined;
+  if (result) return `${titles[event]}: ${result.name}`;
   const known = (request?.userSteps && userStepTitles[event]) ?? titles[event];
   const title = verdict ?? known ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
   const user = toDisplayLine([actor.id, actor.via].filter(Boolean).join(' via '), 160);

@@ -1,3 +1,4 @@
+import { verdictLabels } from '../../contracts/incidents/lifecycle.ts';
 import { listMeasurementRows, maxSummaryRows } from '../../contracts/remediation/measurement-rows.ts';
 import type { Assessment, RecoveryEvidence } from '../../contracts/remediation/verification.ts';
 import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
@@ -30,4 +31,5 @@ export function formatReplayedVerdict({ recorded, replayed }: ReplayedVerdict, o
   ]);
 }
 
-const formatVerdict = ({ verdict, reason }: Assessment): string => (reason ? `${verdict} (${reason})` : verdict);
+const formatVerdict = ({ verdict, reason }: Assessment): string =>
+  `${verdictLabels[verdict].name}${reason ? ` (${reason.replace('_', ' ')})` : ''}`;

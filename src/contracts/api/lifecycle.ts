@@ -104,7 +104,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     endpoint: 'POST /api/v1/incidents/:incident/stop-verification',
     summary: 'Roll back or keep a plan that is being verified',
     description:
-      'Records the request. The workflow acts on it when it next wakes up. A kept plan ends as `unverified`. Both choices remain after an inconclusive verdict, and a plan that is kept then is still measured.',
+      'Records the request. The workflow acts on it when it next wakes up. A kept plan ends as `looks_healthy` if that is its verdict, and otherwise as `unverified`. Both choices remain after the verdict `unverified`, and a plan that is kept then is still measured.',
     access: { role: 'approver', projectMembers: true },
     isUrgent: true,
     body: StopVerificationRequest,

@@ -52,7 +52,7 @@ export const SubmissionStatus = z.strictObject({
   project: z.string().optional(),
   /** Whether every plan has ended. */
   done: z.boolean(),
-  /** Whether every plan was executed and passed its checks. One that had no symptom to end is still `unverified`. */
+  /** Whether every plan was executed and has recovered or looks healthy. */
   succeeded: z.boolean(),
   proposals: z.array(ProposalProgress),
 });

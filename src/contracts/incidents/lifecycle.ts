@@ -7,6 +7,7 @@ import type { Episode } from '../learning/episode.ts';
 import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
 import { isHealthyAgain } from '../remediation/remediation.ts';
 import { isSuggested } from '../remediation/step.ts';
+import { type Assessment } from '../remediation/verification.ts';
 
 /** The stored status of an incident. `getStatusName` returns the one that users see. */
 export const IncidentStatus = z.enum([
@@ -31,7 +32,7 @@ export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus
   recovered: ['open', 'escalated', 'closed'],
   // Another fix of the incident can still be confirmed.
   looks_healthy: ['open', 'recovered', 'escalated', 'closed'],
-  // A rollback after an inconclusive verdict runs without another investigation.
+  // The rollback of a fix that is not verified runs without another investigation.
   escalated: ['open', 'running', 'recovered', 'looks_healthy', 'closed'],
   // A fix that a user reports is verified without another investigation.
   closed: ['open', 'running', 'escalated'],
@@ -91,7 +92,7 @@ export const incidentLabels = {
   mitigated: label('mitigated', 'info', 'The symptoms ended, but their cause remains'),
   no_action: label('no action needed', 'info', 'An alert fires, but the evidence shows nothing to fix'),
   escalated: label('escalated', 'error', 'A user has to take over'),
-  closed: label('closed', 'stopped', 'The incident ended without a verified fix'),
+  closed: label('closed', 'stopped', 'The incident ended without a fix that is known to have ended it'),
 } satisfies Record<StatusName, StatusLabel>;
 
 /** The fields of an incident that decide which status users see. */
@@ -137,12 +138,12 @@ export const planLabels = {
   looks_healthy: incidentLabels.looks_healthy,
   mitigated: incidentLabels.mitigated,
   symptoms_ended: label('symptoms ended', 'info', 'The fix worked, and another fault delays the recovery'),
-  unverified: label('applied, not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
-  kept: label('not enough', 'warning', 'The fix did not end the incident, but stays in effect'),
+  unverified: label('not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
+  kept: label('still failing', 'warning', 'The fix did not end the failure, and stays in effect'),
   recurred: label('recurred', 'warning', 'The problem returned while the fix was in effect'),
   read: label('read', 'info', 'The plan only read something, and the investigation continued with its output'),
   rolled_back: label('rolled back', 'warning', 'The fix was applied and then undone'),
-  failed: label('failed', 'error', 'The plan could not be completed, or did not help'),
+  failed: label('failed', 'error', 'The plan could not be completed, or did not end the failure'),
   refused: label('refused', 'error', 'The plan did not pass the safety check, the dry run or the policy'),
   stopped: label('stopped', 'stopped', 'The kill switch stopped the plan'),
   rejected: label('rejected', 'stopped', 'An approver rejected the plan'),
@@ -165,6 +166,21 @@ export function getPlanLabel(
   if (outcome === 'kept' && recovery !== undefined) return planLabels.symptoms_ended;
   return planLabels[isHealthyAgain(outcome) && recovery === 'mitigated' ? recovery : outcome];
 }
+
+/** The label of each verdict on a fix. */
+export const verdictLabels = {
+  pending: label('pending', 'in-progress', 'The measurements do not tell yet'),
+  unverified: planLabels.unverified,
+  worse: label('worse', 'error', 'More fails than before the fix'),
+  still_failing: planLabels.kept,
+  recovered: planLabels.recovered,
+  looks_healthy: planLabels.looks_healthy,
+  stopped: label('stopped', 'stopped', 'An approver ended the verification'),
+} satisfies Record<Assessment['verdict'], StatusLabel>;
+
+/** Returns the label of the verdict in an audit entry about a verification. */
+export const findVerdictLabel = (verdict: unknown): StatusLabel | undefined =>
+  Object.entries(verdictLabels).find(([name]) => name === verdict)?.[1];
 
 /** The label of each outcome that an attempt is counted as in the history of fixes. */
 export const attemptLabels = {

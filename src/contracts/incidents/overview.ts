@@ -35,7 +35,7 @@ export const IncidentOverview = z.strictObject({
     'no_action',
     'closed',
   ]),
-  /** A detail of the status, such as "Needs approval" or "Applied, not verified". Show it with `formatStatus`. */
+  /** A detail of the status, such as "Needs approval" or "Not verified". Show it with `formatStatus`. */
   label: z.string(),
   /** Set while the incident waits for a user to run steps. `label` then says which. */
   awaitsUserSteps: z.literal(true).optional(),
@@ -120,6 +120,7 @@ export function getEventHeading(headings: Record<string, string>, event: string,
   const { state, label, awaitsUserSteps } = overview;
   if (awaitsUserSteps && event === 'reminder') return `${label} (reminder)`;
   if (awaitsUserSteps && event === 'approval_escalated') return `${label} (overdue)`;
+  if (event === 'escalated' && label === 'Not verified') return label;
   return isHealthyAgain(event) && isHealthyAgain(state) && label !== 'Recovered' ? label : headings[event];
 }
 

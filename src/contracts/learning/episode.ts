@@ -124,7 +124,7 @@ export const Episode = Problem.extend({
    * counts as a failure.
    */
   outcome: z.enum(['success', 'looks_healthy', 'mitigated', 'failure', 'recurred', 'unknown', 'not_run']),
-  /** Set if the symptom ended, and nothing confirmed a recovery. The attempt then counts for ranking, and not for autonomy. */
+  /** Set if the symptom ended, but no recovery of this fix's own was confirmed. It then counts only for ranking. */
   isUnconfirmed: z.literal(true).optional(),
   /** Set if the problem returned within the recurrence window. */
   recurrence: z.strictObject({ at: Instant, incident: z.string(), wasFixUndone: z.boolean() }).optional(),

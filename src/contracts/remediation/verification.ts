@@ -183,6 +183,22 @@ export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict
   return verdict === 'still_failing' && indicators.some(hasImproved);
 }
 
+/**
+ * Whether a fix that is still failing may be one of several that the incident needs. It then counts as no failure, and
+ * shares the credit if a later fix ends the incident.
+ */
+export function mayHaveHelped(
+  verification: Pick<Verification, 'verdict' | 'indicators' | 'rollout' | 'otherFix'>,
+): boolean {
+  const { verdict, indicators, rollout, otherFix } = verification;
+  if (verdict !== 'still_failing') return false;
+  const hasOtherFault = indicators.some(
+    ({ relation, measurements }) => relation === 'other_fault' && measurements.at(-1)?.is === 'bad',
+  );
+  const hasTakenEffect = rollout.effectAt !== undefined;
+  return mayBeMasked(verification) || hasOtherFault || otherFix !== undefined || !hasTakenEffect;
+}
+
 /** A pod that crashes now and then is healthy in between, so the latest measurement alone does not tell. */
 function hasStayedGood(measurements: readonly Measurement[]): boolean {
   const start = measurements.findIndex(({ from, is }) => from >= 0 && is === 'good');

@@ -222,7 +222,7 @@ export function buildFromPlan({ plan, incident }: Proposal, title: string): Draf
   }
   const note = plan.steps.some(({ type }) => type.startsWith('kubernetes.'))
     ? 'The changed objects are verified.'
-    : 'Add a verification, or each run ends as unverified.';
+    : 'Add a verification, or each run ends as "Not verified".';
   const description = toLiteral(`Based on the fix "${plan.title}". ${note}`);
   return { description, risk, parameters, prerequisites: [], steps: [step], verification: [] };
 }

@@ -36,7 +36,7 @@ export async function buildRunbookFallback(
         audience: 'approvers',
       }),
     );
-  const reason = `runbook ${runbook.name} ${outcome === 'rejected' ? 'was rejected' : 'did not help'}`;
+  const reason = `runbook ${runbook.name} ${outcome === 'rejected' ? 'was rejected' : 'did not end the failure'}`;
   return combine(
     { writes },
     await buildNextInvestigation(store, stored, { reason }, fromStep('close-remediation', now)),

@@ -62,7 +62,7 @@ export async function buildOutcome(
       ({ id, outcome, openedAt }) =>
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
-  const end = deriveFinalStatus(remediations, hasOutage(incident), await listRoutineChanges(store, remediations));
+  const end = deriveFinalStatus(remediations, hasOutage(incident));
   const continuation = [reconciliation];
   if (ended.outcome === 'rolled_back')
     continuation.push(
@@ -101,7 +101,7 @@ export async function buildOutcome(
 
 function describeFollowUp(remediations: readonly Remediation[]): string {
   const outcomes = remediations.map(({ outcome }) => outcome);
-  if (outcomes.includes('kept')) return 'the last fix was not enough';
+  if (outcomes.includes('kept')) return 'the service is still failing after the last fix';
   return outcomes.includes('read') ? 'the LLM has the output that it asked for' : 'the LLM is looking for another fix';
 }
 
@@ -115,16 +115,4 @@ async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome
   if (source.type !== 'undo' || outcome !== 'unverified' || !isHealthyAgain(source.previous?.status)) return false;
   const fix = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, source.proposal));
   return fix !== undefined && isTemporary(fix.value.plan);
-}
-
-/** Lists the submitted plans that passed their checks and had no symptom to end. */
-async function listRoutineChanges(store: Store, remediations: readonly Remediation[]): Promise<string[]> {
-  const ids: string[] = [];
-  for (const { id, tenant, incident, proposal, source, outcome } of remediations) {
-    if (source.type !== 'submission' || outcome !== 'unverified') continue;
-    const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
-    const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-    if (plan?.preconditions.length === 0 && verification?.value.reason === 'unmeasured') ids.push(id);
-  }
-  return ids;
 }

@@ -8,13 +8,11 @@ import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contra
  * was confirmed, and `looks_healthy` if none was. It is `closed` if the rest were withdrawn, and `escalated` otherwise.
  * A rejection is about the plan, so it closes only an incident without an outage.
  *
- * @param routineChanges - The IDs of remediations that are not verified because nothing was wrong. They need no user.
  * @returns Undefined if there are no remediations or one is still in progress.
  */
 export function deriveFinalStatus(
   remediations: readonly Remediation[],
   hasOutage: boolean,
-  routineChanges: readonly string[] = [],
 ):
   | { status: Extract<IncidentStatus, 'recovered' | 'looks_healthy' | 'escalated' | 'closed'>; reason: string }
   | undefined {
@@ -32,11 +30,11 @@ export function deriveFinalStatus(
   }
   const hasWithdrawal = remediations.some(({ outcome }) => outcome === 'withdrawn');
   const canClose = remediations.every(
-    ({ id, outcome, recovery }) =>
+    ({ outcome, recovery }) =>
       isHealthyAgain(outcome) ||
       (hasWithdrawal && awaitsOtherFault({ outcome, recovery })) ||
       outcome === 'withdrawn' ||
-      (!hasOutage && (outcome === 'rejected' || routineChanges.includes(id))),
+      (!hasOutage && outcome === 'rejected'),
   );
   return { status: canClose ? 'closed' : 'escalated', reason };
 }

@@ -17,7 +17,7 @@ import {
   getFailureMode,
   hasFixFailed,
   haveSymptomsEnded,
-  mayBeMasked,
+  mayHaveHelped,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
@@ -129,7 +129,7 @@ function getOutcome(attempt: Attempt): Episode['outcome'] {
   if (verification === undefined || !hasRun(attempt)) return 'not_run';
   if (haveSymptomsEnded(verification))
     return getHealthyOutcome(remediation.recovery ?? 'fixed', verification.verdict === 'recovered');
-  if (remediation.outcome === 'kept' && mayBeMasked(verification)) return 'unknown';
+  if (remediation.outcome === 'kept' && mayHaveHelped(verification)) return 'unknown';
   return hasFixFailed(verification) || hasFailedStep(attempt) ? 'failure' : 'unknown';
 }
 

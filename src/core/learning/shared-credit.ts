@@ -5,7 +5,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
-import { mayBeMasked, type Verification } from '../../contracts/remediation/verification.ts';
+import { mayHaveHelped } from '../../contracts/remediation/verification.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -19,18 +19,9 @@ type CreditPorts = Pick<Ports, 'store' | 'settings'>;
 
 const step = 'close-remediation';
 
-/** Whether a fix ended part of the problem, or was still waiting to take effect. */
-export function hasContributed(
-  verification: Pick<Verification, 'verdict' | 'reason' | 'rollout' | 'indicators'>,
-): boolean {
-  const { verdict, reason, rollout } = verification;
-  if (mayBeMasked(verification)) return true;
-  return verdict === 'still_failing' && reason === 'rollout' && rollout.effectAt === undefined;
-}
-
 /**
- * If a remediation has recovered its incident, counts the earlier fixes that contributed and are still in effect as
- * successes. Each has its own transaction, because they update the same totals. A repeated call changes nothing.
+ * If a remediation has ended its incident, gives its outcome to the earlier fixes that may have helped and are still in
+ * effect. Each has its own transaction, because they update the same totals. A repeated call changes nothing.
  *
  * @param lateRecovery - The remediation as it is about to be stored, if it had ended before it recovered. Such a recovery
  * is reported for the earlier fixes too, but it adds to the record of none, because something else may have caused it.
@@ -46,17 +37,14 @@ export async function shareCredit(
   const last = lateRecovery ?? remediations.find(({ id }) => id === remediation);
   if (!isHealthyAgain(last?.outcome) || last.recovery === 'unrelated') return;
   for (const earlier of remediations.filter(({ id }) => id !== last.id)) {
-    // An unverified fix of the same investigation is still measured, and only its own checks may report its recovery.
-    const isMeasured = earlier.outcome === 'unverified' && earlier.openedAt === last.openedAt;
-    if (isLeftInPlace(earlier) && !isMeasured && !wasUndone(earlier, remediations))
+    if (isLeftInPlace(earlier) && !wasUndone(earlier, remediations))
       await commit(store, { tenant, incident }, () =>
         buildCredit(ports, earlier.id, last, { now, isLate: lateRecovery !== undefined }),
       );
   }
 }
 
-const isLeftInPlace = ({ status, outcome }: Remediation): boolean =>
-  status === 'ended' && (outcome === 'kept' || outcome === 'unverified');
+const isLeftInPlace = ({ status, outcome }: Remediation): boolean => status === 'ended' && outcome === 'kept';
 
 /** An undo that has run ends as `unverified`. */
 const wasUndone = ({ proposal }: Remediation, remediations: readonly Remediation[]): boolean =>
@@ -82,7 +70,7 @@ async function buildCredit(
   );
   const { proposal } = stored.value;
   const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-  if (!isLeftInPlace(stored.value) || !verification || !hasContributed(verification.value)) return { output: null };
+  if (!isLeftInPlace(stored.value) || !verification || !mayHaveHelped(verification.value)) return { output: null };
   const [plan, lastPlan] = await Promise.all([loadPlan(stored.value), loadPlan(last)]);
   if (undoes(lastPlan, plan)) return { output: null };
 
@@ -96,7 +84,6 @@ async function buildCredit(
       reason,
       completedBy: last.id,
     }),
-    updateItem(schemas.verification, verification, { ...verification.value, recheckUntil: undefined }),
   ];
   const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, proposal)))?.value;
   if (isLate || episode?.outcome !== 'unknown') return { output: null, writes };
@@ -118,5 +105,6 @@ function reviseEpisode(episode: Episode, outcome: Episode['outcome'], reason: st
   // The last plan's episode has the time to recovery, and the reflection was about an unknown result.
   const seconds = { ...episode.observation.seconds, verification: null, total: null };
   const observation = { ...episode.observation, message: truncateText(reason, 1000), seconds, anomalies: [] };
-  return { ...episode, outcome, observation, reflection: undefined };
+  // No measurement shows that the later fix needed this one, so it earns no autonomy.
+  return { ...episode, outcome, isUnconfirmed: true, observation, reflection: undefined };
 }

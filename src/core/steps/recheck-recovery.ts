@@ -4,7 +4,7 @@ import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contra
 import {
   hasFixFailed,
   haveSymptomsEnded,
-  mayBeMasked,
+  mayHaveHelped,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
@@ -52,7 +52,6 @@ const nextVerdicts = {
   recovered: 'continue',
   looks_healthy: 'continue',
   recurred: 'failed',
-  unverified: 'done',
   kept: 'done',
 } as const;
 
@@ -155,9 +154,8 @@ function getLateOutcome(verification: Verification, remediation: Remediation): k
   const { verdict, reason } = verification;
   if (haveSymptomsEnded(verification) && reason !== 'other_fault')
     return verdict === 'recovered' ? 'recovered' : 'looks_healthy';
-  if (reason === 'unmeasured') return 'unverified';
   if (!hasFixFailed(verification)) return undefined;
-  if (awaitsOtherFault(remediation) || !mayBeMasked(verification)) return 'recurred';
+  if (awaitsOtherFault(remediation) || !mayHaveHelped(verification)) return 'recurred';
   // Another fix that is under way may still end the other symptoms.
   return verification.otherFix === undefined ? 'kept' : undefined;
 }

@@ -6,7 +6,7 @@ import {
   isStillMeasured,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
-import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
+import { type Conclusion, concludeVerification, toRecovered } from '../execution/verification/conclude.ts';
 import { createCheckContext } from '../execution/verification/context.ts';
 import { checkRecovery } from '../execution/verification/measure.ts';
 import {
@@ -94,8 +94,7 @@ export const verifyRecovery = defineStep({
       const writes = [
         updateItem(schemas.verification, stored, mayRecover ? scheduleRecheck(verification, now) : verification),
       ];
-      if (!haveSymptomsEnded(verification) && verification.reason !== 'unmeasured')
-        writes.push(...(await buildSuspension(store, proposal)));
+      if (!haveSymptomsEnded(verification)) writes.push(...(await buildSuspension(store, proposal)));
       // An alert also resolves when its pod is replaced, which must not close an incident that goes on.
       const hasOutlastedAlerts =
         hasFixFailed(verification) &&
@@ -126,7 +125,7 @@ export const verifyRecovery = defineStep({
   },
 });
 
-/** Ends the verification as an approver asked. It shows nothing about the fix, so no further checks follow. */
+/** Ends the verification as an approver asked. A fix that looks healthy and is kept ends under that name. */
 async function buildStop(
   store: Store,
   input: RemediationInput,
@@ -136,17 +135,18 @@ async function buildStop(
   const { now } = input;
   const context = await loadRemediationContext(store, input);
   const isKept = request.type === 'keep';
-  const result = { verdict: 'stopped', message: describeStopRequest(request), checks: stored.value.checks } as const;
-  const update = { reason: result.message, ...(isKept && { outcome: 'unverified' as const }) };
+  const verdict = isKept && stored.value.verdict === 'looks_healthy' ? 'looks_healthy' : 'stopped';
+  const note = verdict === 'looks_healthy' ? ' Nothing failed, but it was too early to confirm a recovery.' : '';
+  const result = { verdict, message: describeStopRequest(request) + note, checks: stored.value.checks } as const;
+  const verification: Verification = { ...stored.value, ...result, reason: undefined, expectedSeconds: undefined };
+  const update =
+    verdict === 'looks_healthy'
+      ? toRecovered(context.proposal.value.plan, verification)
+      : { reason: result.message, ...(isKept && { outcome: 'unverified' as const }) };
   return {
     output: { verdict: isKept ? 'close' : 'roll_back', waitSeconds: 1 },
     writes: [
-      updateItem(schemas.verification, stored, {
-        ...stored.value,
-        ...result,
-        reason: undefined,
-        expectedSeconds: undefined,
-      }),
+      updateItem(schemas.verification, stored, verification),
       ...(await buildRemediationUpdate(store, context, now, update)),
     ],
     log: [buildSystemEntry('verify-recovery', now, 'verification_completed', context.proposal.value.id, result)],

@@ -19,16 +19,55 @@ const UnsampledRead = z.looseObject({
 export function translateExport(json: unknown): unknown {
   const { data } = AnyExport.safeParse(json);
   if (data === undefined) return json;
-  const { servedReleases = [], evidence, ...fields } = data;
+  const { servedReleases = [], measuredFixes = [], evidence, ...fields } = data;
   // A replay ignores the causes that users could once write themselves.
   const { rules: _, ...record } = evidence;
   return {
     healthyReleases: servedReleases,
     exhaustedFixes: [],
-    measuredFixes: [],
     ...fields,
+    measuredFixes: Array.isArray(measuredFixes) ? measuredFixes.map(translateMeasuredFix) : measuredFixes,
     evidence: { ...record, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
   };
+}
+
+/** A fix that was judged when any indicator could show a recovery. */
+const GradedFix = z.looseObject({
+  verdict: z.string(),
+  reason: z.string().optional(),
+  settings: z.looseObject({ gapFactor: z.number() }),
+  indicators: z.array(z.looseObject({ kind: z.string() })),
+});
+
+/** The default of a setting that these exports do not have. */
+const minRequests = 45;
+
+/** Converts one of an export's `measuredFixes` to the current fields. The caller must still validate the result. */
+export function translateMeasuredFix(fix: unknown): unknown {
+  const { data } = GradedFix.safeParse(fix);
+  if (data === undefined) return fix;
+  const indicators = data.indicators.map((indicator) => ({
+    ...omit(indicator, ['evidence', 'pauseSeconds']),
+    // The export does not say what a metric or an alert is about.
+    ...(['requests', 'check'].includes(indicator.kind) && { isWork: true }),
+  }));
+  return {
+    ...omit(data, ['reason', 'followsMitigation', 'isRollbackSafe']),
+    ...translateVerdict(data),
+    settings: { minRequests, ...omit(data.settings, ['gapFactor']) },
+    indicators,
+  };
+}
+
+const omit = (fields: object, names: readonly string[]) =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
+
+function translateVerdict({ verdict, reason }: z.infer<typeof GradedFix>): { verdict: string; reason?: string } {
+  if (reason === 'other_fault') return { verdict: 'looks_healthy', reason };
+  if (verdict === 'better' || verdict === 'no_effect') return { verdict: 'still_failing' };
+  if (verdict !== 'inconclusive') return { verdict, ...(reason && { reason }) };
+  if (reason === 'unreadable' || reason === 'disturbed') return { verdict: 'unverified', reason };
+  return { verdict: 'unverified', reason: reason === 'no_symptom' ? 'unmeasured' : 'overdue' };
 }
 
 /** Makes a sample of each earlier record, and marks the time between them and the end of the log as unread. */

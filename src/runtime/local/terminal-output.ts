@@ -95,7 +95,7 @@ export function formatEvent(
       return [
         formatLine(
           entry.event === 'incident_closed'
-            ? `the incident is ${detail.status}`
+            ? `the incident ${detail.status === 'looks_healthy' ? 'looks healthy' : `is ${detail.status}`}`
             : `${entry.event === 'incident_escalated' ? 'ESCALATED' : 'no action needed'}: ${overview?.title ?? detail.reason}`,
         ),
         ...(overview ? listOverviewSections(overview) : []).flatMap(({ label, lines }) =>

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { formatWithDiff } from '../../../src/contracts/diagnosis/evidence.ts';
 import { IncidentSnapshot } from '../../../src/contracts/incidents/snapshot.ts';
 import { translateExport } from '../../../src/runtime/local/earlier-exports.ts';
+import { replayVerdict } from '../../../src/runtime/local/incident-snapshot.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 
@@ -45,4 +46,32 @@ test('the releases that an earlier export lists as `servedReleases` are read as 
   const translated = IncidentSnapshot.parse(translateExport(exported));
   expect(translated.healthyReleases).toEqual([release]);
   expect(translateExport(translated)).toEqual(translated);
+});
+
+const measure = (kind: string) => ({
+  ...{ id: kind, reader: 'test', name: kind, kind, relation: 'affected', evidence: 'direct', pauseSeconds: 0 },
+  measurements: [
+    { from: -60, to: 0, is: 'bad', value: 1, total: 60 },
+    { from: 0, to: 120, is: 'good', value: 0, total: 120 },
+  ],
+});
+
+test.for([
+  [{ verdict: 'recovered', followsMitigation: true }, 'availability', { verdict: 'recovered' }, 'looks_healthy'],
+  [{ verdict: 'no_effect', isRollbackSafe: true }, 'requests', { verdict: 'still_failing' }, 'recovered'],
+  [{ verdict: 'better', reason: 'partial' }, 'requests', { verdict: 'still_failing' }, 'recovered'],
+  [{ verdict: 'better', reason: 'other_fault' }, 'metric', { verdict: 'looks_healthy' }, 'looks_healthy'],
+  [{ verdict: 'inconclusive', reason: 'mixed' }, 'check', { verdict: 'unverified', reason: 'overdue' }, 'recovered'],
+  [{ verdict: 'inconclusive', reason: 'no_symptom' }, 'errors', { reason: 'unmeasured' }, 'looks_healthy'],
+] as const)('a fix that was exported with %o is read, and judged again by its %s', ([fields, kind, read, replayed]) => {
+  const exported = JSON.parse(gunzipSync(readFileSync(repoPath('test/fixtures/exports/backlog.json.gz'))).toString());
+  const { at } = exported.evidence;
+  const fix = {
+    ...{ title: 'Fix', message: 'Earlier', startedAt: at, checkedAt: at, checks: 9, elapsedSeconds: 120, ...fields },
+    indicators: [measure(kind)],
+    rollout: { is: 'complete', effectAt: 0, waitedSeconds: 120 },
+    settings: { stabilityWindowSeconds: 60, gapFactor: 2, checkIntervalSeconds: 5, deadlineSeconds: 600 },
+  };
+  const { measuredFixes } = IncidentSnapshot.parse(translateExport({ ...exported, measuredFixes: [fix] }));
+  expect(measuredFixes.map(replayVerdict)).toMatchObject([{ recorded: read, replayed: { verdict: replayed } }]);
 });

@@ -10,6 +10,7 @@ import { addSeconds, secondsBetween, toInstant, toMillis } from '../../../src/co
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../../src/core/learning/memory.ts';
@@ -519,7 +520,7 @@ function buildResolvedAlert(alertBody: Uint8Array, now: string): Uint8Array {
   const alerts = payload.alerts.map((alert) => ({ ...alert, status: 'resolved', endsAt: now }));
   return new TextEncoder().encode(JSON.stringify({ ...payload, status: 'resolved', alerts }));
 }
-const isEnded = (incident: Incident): boolean => ['recovered', 'escalated', 'closed'].includes(incident.status);
+const isEnded = (incident: Incident): boolean => isSettled(incident.status);
 
 async function getOnlyIncident(store: Store, violations: Set<string>): Promise<Incident | undefined> {
   const { items } = await store.queryIndex({ list: indexes.incidents(defaultTenant) });

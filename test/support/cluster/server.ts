@@ -5,6 +5,7 @@ import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clust
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import {
   type ControlPlane,
@@ -108,7 +109,7 @@ export function withUserActions(server: ServerProcess) {
       ),
     waitForEnd: (namespace: string) =>
       until(`the end of the incident in ${namespace}`, namespace, async (incident) =>
-        ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined,
+        isSettled(incident.status) ? incident : undefined,
       ),
     approve: (request: ApprovalDetails, body: { confirm?: boolean } = {}) =>
       post(request, 'decision', { verdict: 'approved', ...body }),

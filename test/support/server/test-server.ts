@@ -16,6 +16,7 @@ import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import type { EmailMessage, EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
@@ -264,7 +265,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
 /** A probe for `until` that returns the incident once it has ended. */
 export const findEndedIncident = async (server: TestServer): Promise<Incident | undefined> => {
   const [incident] = await server.incidents();
-  return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
+  return incident && isSettled(incident.status) ? incident : undefined;
 };
 
 /** A probe for `until` that returns the first pending approval request. */

@@ -1,6 +1,8 @@
 // Plays the monitoring system and an on-call engineer who approves the first plan, using only the public API.
+
 import { setTimeout } from 'node:timers/promises';
 import type { ApprovalRequestView, IncidentDetails } from '../../../src/contracts/api/incidents.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { pollUntil } from '../../k8s/poll.ts';
 import type { Instance } from './instance.ts';
@@ -84,7 +86,7 @@ function findVerdict(
       reason: failure?.observation.message ?? remediation.reason,
     };
   }
-  const hasEnded = ['recovered', 'escalated', 'closed'].includes(incident.status);
+  const hasEnded = isSettled(incident.status);
   return { ...(hasEnded && { verdict: incident.status }), reason: remediation?.reason ?? incident.reason };
 }
 

@@ -73,7 +73,10 @@ export function describeEntry({ event, subject, detail, actor }: Entry, observed
     case 'rolled_back':
       return { name: 'Rollback', text: [detail.message].flat().join('; ') };
     case 'incident_closed':
-      return { name: 'Result', text: `The incident is ${detail.status}.` };
+      return {
+        name: 'Result',
+        text: detail.status === 'looks_healthy' ? 'The service looks healthy.' : `The incident is ${detail.status}.`,
+      };
     case 'incident_escalated':
       return { name: 'Result', text: `The incident is escalated. ${detail.reason}` };
     default:

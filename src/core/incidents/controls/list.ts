@@ -62,7 +62,7 @@ export const isBeingVerified = (
   !stopRequest;
 
 /**
- * Whether a plan's verdict was inconclusive, and no approver has chosen to keep it or roll it back. The choice lapses
+ * Whether a plan is not verified, and no approver has chosen to keep it or roll it back. The choice lapses
  * when the incident ends or is investigated again, because another plan may then depend on this one.
  */
 export const awaitsChoice = (

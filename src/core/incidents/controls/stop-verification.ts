@@ -20,7 +20,7 @@ import { buildEntry, type Origin, refuseIfErased, type Transition } from '../tra
 import { awaitsChoice, isBeingVerified, loadControlRecords, selectControl } from './list.ts';
 
 /**
- * Records an approver's request to roll back or keep a plan that is being verified, or whose verdict was inconclusive.
+ * Records an approver's request to roll back or keep a plan that is being verified, or that is "Not verified".
  * A verdict writes the same remediation, so only one of the two commits.
  *
  * @throws MendgateError `Forbidden` if the user could not approve the plan, or `Conflict` if it is not being verified or
@@ -80,7 +80,7 @@ export async function buildStopRequest(
 }
 
 /**
- * Acts on a choice that follows an inconclusive verdict. A kept plan is still measured. A rollback resumes the
+ * Acts on a choice that follows the verdict "Not verified". A kept plan is still measured. A rollback resumes the
  * remediation in a new workflow execution, because the first one may be in a long wait or have ended.
  */
 async function buildLateChoice(

@@ -3,7 +3,7 @@ import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.t
 import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
 import { getFixNote, isReportedFix } from '../../../contracts/incidents/fix-report.ts';
-import { getPlanLabel, hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
+import { getPlanLabel, hasEnded, stepLabels, verdictLabels } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
   compareOperations,
@@ -58,6 +58,8 @@ type Sentences = (string | false | undefined)[];
 /** Returns a record's own message as a sentence. It can quote logs and command output. */
 const quote = ({ facts }: Attempt, message: string | undefined): string | undefined =>
   facts.canQuote && message ? toSentence(truncateText(message, maxDetailLength)) : undefined;
+
+const formatResult = (verdict: keyof typeof verdictLabels): string => `Result: ${verdictLabels[verdict].name}.`;
 
 const listVoters = ({ facts }: Attempt, request: string | undefined, verdict: 'approved' | 'rejected') =>
   facts.decisions.filter((decision) => decision.approvalRequest === request && decision.verdict === verdict);
@@ -133,12 +135,11 @@ function describeRun(attempt: Attempt): Sentences {
     return [`${capitalize(getPlanLabel(remediation).name)} ${preposition} ${name}, ${origin}.`, skipped];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
-  if (remediation?.outcome === 'kept' && reporter) return [applied, 'The problem did not end.'];
   if (remediation?.outcome === 'kept')
-    return [applied, `It was not enough${isRestartPlan(plan) ? '' : ', and stays in effect'}.`];
+    return [applied, formatResult('still_failing'), !reporter && !isRestartPlan(plan) && 'It stays in effect.'];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
   if (remediation?.outcome === 'unverified')
-    return [applied, skipped, describeStop(attempt), 'Recovery is not verified.'];
+    return [applied, skipped, describeStop(attempt), formatResult('unverified')];
   if (remediation?.outcome === 'pending' && remediation.status !== 'ended') return [applied, progress, skipped];
 
   const verification = facts.verifications.get(proposal.id);
@@ -159,9 +160,10 @@ function describeRun(attempt: Attempt): Sentences {
   );
   if (verification && hasFixFailed(verification))
     return [
-      `${name}${runners ? `, ${runners},` : ''} ${verification.verdict === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
+      applied,
       // The details of every attempt would not fit on a phone.
-      !isSuperseded && quote(attempt, verification.message),
+      (!isSuperseded && quote(attempt, verification.message)) || formatResult(verification.verdict),
+      isUndone && 'It was rolled back.',
       ...leftovers,
     ];
   const stop = describeStop(attempt);

@@ -14,7 +14,7 @@ import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts'
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { listControls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
-import { listCurrentPlans, type OverviewFacts } from './facts.ts';
+import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeLackOfFix, listRemedies } from './remedies.ts';
 
 const maxGaps = 3;
@@ -77,14 +77,14 @@ export function describeHandover(facts: OverviewFacts) {
     const text = hasChoice ? choiceNotice : 'Check that the problem is over, then close the incident.';
     if (hasChoice) commands.unshift(formatCommand('mendgate incidents controls', incident.id));
     const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
-    return { state: 'escalated', label: 'Applied, not verified', text: text + reason, commands } as const;
+    return { state: 'escalated', label: 'Not verified', text: text + reason, commands } as const;
   }
   const [waiting] = plans.every(({ remediation }) => remediation.recovery)
     ? plans.filter(({ remediation }) => awaitsOtherFault(remediation))
     : [];
   if (waiting) {
     const reason = facts.canQuote ? `${toSentence(waiting.remediation.reason)} ` : '';
-    const text = `${reason}Mendgate reports the recovery when the other fault has ended.`;
+    const text = `${reason}Mendgate ends the incident when the other fault has ended.`;
     return { state: 'escalated', label: 'Another fault remains', text, commands } as const;
   }
   // An alert that resolved while the fix was in place suggests that the problem is over.
@@ -93,7 +93,7 @@ export function describeHandover(facts: OverviewFacts) {
   if (incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0)
     return {
       state: 'escalated',
-      label: plans.length > 0 ? 'Not fixed' : 'Mendgate has no fix',
+      label: labelFailure(plans),
       text,
       commands,
     } as const;
@@ -101,6 +101,12 @@ export function describeHandover(facts: OverviewFacts) {
     return { state: 'unexplained', label: 'Cause unknown', text, commands } as const;
   const advice = 'Give the pods time to start. Mendgate checks them again, and tells you if it finds a cause.';
   return { state: 'unexplained', label: 'Still starting', text: advice, commands } as const;
+}
+
+function labelFailure(plans: readonly CurrentPlan[]): string {
+  if (plans.length === 0) return 'Mendgate has no fix';
+  const isKept = plans.some(({ remediation }) => remediation.outcome === 'kept' && !awaitsOtherFault(remediation));
+  return isKept ? 'Still failing' : 'Not fixed';
 }
 
 /** Says what ends the cause. A document is only a fallback, and a draft is never the next step. */

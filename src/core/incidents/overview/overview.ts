@@ -25,6 +25,7 @@ import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { explainFinding, formatSubject } from './problem.ts';
 import { describeProgress } from './progress.ts';
+import { describeMissingConfirmation } from './verdicts.ts';
 
 const maxAlertTitles = 3;
 const maxOthers = 3;
@@ -59,7 +60,11 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen,
-    done: [...describeAttempts(facts), ...(ending === undefined || isEndingCause ? [] : [ending])],
+    done: [
+      ...describeAttempts(facts),
+      ...describeMissingConfirmation(facts),
+      ...(ending === undefined || isEndingCause ? [] : [ending]),
+    ],
     next: { text, commands },
     ...(isEscalated ? describeFindings(facts) : { changes: [], ruledOut: [], notChecked: [] }),
     page: findMatchingPage(incident, reasoning)?.document,

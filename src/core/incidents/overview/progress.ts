@@ -2,7 +2,7 @@ import type { ApprovalRequestView } from '../../../contracts/api/incidents.ts';
 import { capitalize, toSentence } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import { getUserTask, userStepHeadings } from '../../../contracts/decision/request.ts';
-import { getStatusName, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
+import { getStatusName, incidentLabels, verdictLabels } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
@@ -18,6 +18,7 @@ import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.
 import { describeHandover, formatCommand } from './handover.ts';
 import { describeNoAction, idleAdvice } from './no-action.ts';
 import { namePlan } from './problem.ts';
+import { describeWait } from './verdicts.ts';
 
 /** Where an incident stands, and what a user should do about it. */
 export interface Progress extends Pick<IncidentOverview, 'state' | 'label' | 'awaitsUserSteps'> {
@@ -91,11 +92,14 @@ function describeVerifying(facts: OverviewFacts, plan: CurrentPlan): Progress {
   const check = facts.verifications.get(plan.proposal.id);
   // The remediation keeps its status until the next attempt starts or it ends.
   if (check && hasFixFailed(check)) {
-    const label = check.verdict === 'worse' ? 'Worse' : 'Still failing';
+    const label = capitalize(verdictLabels[check.verdict].name);
     return { state: 'investigating', label, text: 'Wait while Mendgate decides what to try next.' };
   }
-  const latest = facts.canQuote && check?.checks ? ` ${check.message}` : '';
-  return { state: 'verifying', label: 'Verifying recovery', text: `Wait while Mendgate verifies the fix.${latest}` };
+  const wait = check?.checks ? describeWait(facts, check) : '';
+  if (check?.verdict === 'looks_healthy')
+    return { state: 'verifying', label: 'Looks healthy', text: `No action is needed. ${wait}` };
+  const text = `Wait while Mendgate verifies the fix. ${wait}`.trim();
+  return { state: 'verifying', label: 'Verifying recovery', text };
 }
 
 function describeWaiting(facts: OverviewFacts, { remediation, proposal }: CurrentPlan): Progress {

@@ -7,7 +7,13 @@ import { describeRunners } from '../../../contracts/decision/runners.ts';
 import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
 import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
-import { attemptLabels, getStatusName, hasEnded, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
+import {
+  attemptLabels,
+  findVerdictLabel,
+  getStatusName,
+  hasEnded,
+  incidentLabels,
+} from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed, hasWorked } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
@@ -38,7 +44,7 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   steps_observed: 'Change by a user seen',
   execution_started: 'Execution started',
   execution_stopped: 'Execution stopped',
-  verification_completed: 'Recovery checked',
+  verification_completed: 'Fix checked',
   rolled_back: 'Rolled back',
   flapping_detected: 'Alert is flapping',
   investigation_restarted: 'Investigation restarted',
@@ -183,7 +189,8 @@ function describeTimeline(log: readonly AuditEntry[]): string[] {
     const title = milestones[event];
     if (title === undefined) return [];
     const { verdict, causes, action, assignee, reason, message } = detail;
-    const facts = [verdict, causes, detail.title ?? action, assignee, reason, message].flat();
+    const result = event === 'verification_completed' ? findVerdictLabel(verdict)?.name : verdict;
+    const facts = [result, causes, detail.title ?? action, assignee, reason, message].flat();
     const text = facts.filter((fact) => typeof fact === 'string' && fact !== '').join('; ');
     return [[formatTime(at), actor.kind === 'user' ? `${title} (${actor.id})` : title, text]];
   });

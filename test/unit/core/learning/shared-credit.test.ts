@@ -1,10 +1,16 @@
 import { expect, test } from 'vitest';
-import { hasContributed } from '../../../../src/core/learning/shared-credit.ts';
+import {
+  type Indicator,
+  mayHaveHelped,
+  type Verification,
+} from '../../../../src/contracts/remediation/verification.ts';
 
 const running = { is: 'running', waitedSeconds: 600 } as const;
 const complete = { is: 'complete', waitedSeconds: 60, effectAt: 10 } as const;
+const otherFault = (is: string) =>
+  [{ relation: 'other_fault', measurements: [{ from: 0, to: 60, is }] }] as Indicator[];
 
-test.for<[string, boolean, Omit<Parameters<typeof hasContributed>[0], 'indicators'>]>([
+test.for<[string, boolean, Pick<Verification, 'verdict' | 'rollout'> & Partial<Verification>]>([
   ['had not taken effect', true, { verdict: 'still_failing', reason: 'rollout', rollout: running }],
   [
     'failed requests during its rollout',
@@ -13,7 +19,11 @@ test.for<[string, boolean, Omit<Parameters<typeof hasContributed>[0], 'indicator
   ],
   ['could not be measured', false, { verdict: 'unverified', reason: 'unreadable', rollout: running }],
   ['restored a state to no effect', false, { verdict: 'still_failing', rollout: complete }],
+  ['ran beside another fix', true, { verdict: 'still_failing', rollout: complete, otherFix: 'pending' }],
+  ['ran beside another fault', true, { verdict: 'still_failing', rollout: complete, indicators: otherFault('bad') }],
+  ['outlasted another fault', false, { verdict: 'still_failing', rollout: complete, indicators: otherFault('good') }],
+  ['did harm beside another fix', false, { verdict: 'worse', rollout: complete, otherFix: 'pending' }],
   ['was kept before any verdict', false, { verdict: 'stopped', reason: 'rollout', rollout: running }],
 ])('an earlier fix that %s shares the credit: %s', ([, expected, verification]) => {
-  expect(hasContributed({ ...verification, indicators: [] })).toBe(expected);
+  expect(mayHaveHelped({ indicators: [], ...verification })).toBe(expected);
 });

@@ -66,7 +66,7 @@ export async function loadSubmissionStatus(
   tenant: string,
   incident: string,
 ): Promise<SubmissionStatus> {
-  const { project, status, closedAs, remediations } = (await requireIncident(store, { tenant, incident })).value;
+  const { project, status, remediations } = (await requireIncident(store, { tenant, incident })).value;
   const roster = await loadRoster(store, tenant, site);
   const proposals = await Promise.all(
     remediations.map(async (id): Promise<ProposalProgress> => {
@@ -83,11 +83,7 @@ export async function loadSubmissionStatus(
       };
     }),
   );
-  // A plan that is not verified closes its incident only if it had no symptom to end.
-  const wereApplied =
-    proposals.length > 0 && proposals.every((item) => isHealthyAgain(item.status) || item.status === 'unverified');
-  const succeeded = isHealthyAgain(status) || (status === 'closed' && closedAs === undefined && wereApplied);
-  return { incident, project, done: isSettled(status), succeeded, proposals };
+  return { incident, project, done: isSettled(status), succeeded: isHealthyAgain(status), proposals };
 }
 
 /** Until a plan starts, it has the status of its approval request. */

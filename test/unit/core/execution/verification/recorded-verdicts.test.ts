@@ -3,17 +3,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { MeasuredFix } from '../../../../../src/contracts/incidents/snapshot.ts';
-import { Assessment } from '../../../../../src/contracts/remediation/verification.ts';
+import { Assessment, mayHaveHelped } from '../../../../../src/contracts/remediation/verification.ts';
 import { assess } from '../../../../../src/core/execution/verification/assess.ts';
 import { hasEndedByItself } from '../../../../../src/core/execution/verification/credit.ts';
-import { hasContributed } from '../../../../../src/core/learning/shared-credit.ts';
 
 const folder = new URL('../../../../fixtures/verdicts/', import.meta.url);
 const VerdictRecord = z.strictObject({
   situation: z.string(),
   expected: Assessment.pick({ verdict: true, reason: true }).extend({
     hasEndedByItself: z.boolean().optional(),
-    hasContributed: z.boolean().optional(),
+    mayHaveHelped: z.boolean().optional(),
   }),
   recorded: MeasuredFix,
 });
@@ -25,7 +24,7 @@ test.for(readdirSync(folder))('the measurements in %s get the expected verdict',
   const assessment = assess(recorded);
   const credit = {
     hasEndedByItself: hasEndedByItself(recorded),
-    hasContributed: hasContributed({ ...recorded, ...assessment }),
+    mayHaveHelped: mayHaveHelped({ ...recorded, ...assessment }),
   };
   expect({ ...assessment, ...credit }, situation).toMatchObject(expected);
 });
@@ -40,5 +39,5 @@ test('a fix without effect shares no credit if its pods were healthy only betwee
   const { recorded } = readRecord('ready-pods-behind-a-second-fault.json');
   const health = recorded.indicators.find(({ kind }) => kind === 'availability');
   health?.measurements.push({ from: 94, to: 100, is: 'bad' }, { from: 100, to: 110, is: 'good' });
-  expect(hasContributed(recorded)).toBe(false);
+  expect(mayHaveHelped(recorded)).toBe(false);
 });

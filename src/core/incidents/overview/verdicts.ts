@@ -1,0 +1,24 @@
+// What an overview says about the verdict on a fix. A verdict's own message can quote logs, so only users get it.
+
+import { formatDuration } from '../../../contracts/common/time.ts';
+import type { Assessment } from '../../../contracts/remediation/verification.ts';
+import { listCurrentPlans, type OverviewFacts } from './facts.ts';
+
+const confirmationNeed =
+  'To confirm a recovery, Mendgate needs to see requests fail before a fix, and enough of them succeed after it.';
+
+/** Says what a verification that goes on is waiting for, and when its verdict is expected. */
+export function describeWait({ canQuote }: OverviewFacts, { verdict, message, expectedSeconds }: Assessment): string {
+  if (canQuote) return message;
+  const expected = expectedSeconds && `A verdict is expected in ${formatDuration(expectedSeconds)}.`;
+  return [verdict === 'looks_healthy' && confirmationNeed, expected].filter(Boolean).join(' ');
+}
+
+/** Says once what would have confirmed the recovery of an incident that looks healthy, however many fixes it had. */
+export function describeMissingConfirmation(facts: OverviewFacts): string[] {
+  if (facts.incident.status !== 'looks_healthy') return [];
+  const verification = listCurrentPlans(facts)
+    .map(({ proposal }) => facts.verifications.get(proposal.id))
+    .findLast((item) => item?.verdict === 'looks_healthy' && item.reason === undefined);
+  return [facts.canQuote && verification ? verification.message : confirmationNeed];
+}
