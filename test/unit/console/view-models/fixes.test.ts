@@ -20,6 +20,7 @@ test('lists each fix once, whichever sources offer it', async () => {
     action: name,
     uses: 2,
     successes,
+    looksHealthy: 0,
     successRate: successes / 2,
     recent: [],
   });

@@ -20,6 +20,7 @@ function summarize({ incident, remediation, proposal, request, operation, facts 
     title: 'Fix',
     action: { id: 'change.revert' },
     rootCause: 'a bad release',
+    target: { kind: 'Deployment', name: 'cart' },
     steps: [{ type: 'git.change', title: 'Revert' }],
   };
   const approval = { id: 'a', code: 'bcdfg', proposal: 'p', kind: 'plan_approval', status: 'approved' };
