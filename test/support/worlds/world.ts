@@ -78,10 +78,13 @@ export function generateWorld(seed: number, index: number): World {
   const platform = random.pick(['kubernetes', 'kubernetes', 'kubernetes', 'lambda', 'ecs'] as const);
   const isCluster = platform === 'kubernetes';
   const fault = generateFault(random, platform);
+  // Each class of traffic gets equally many worlds.
+  const classes = Object.keys(requestsPerMinute) as Traffic[];
+  const traffic = classes[index % classes.length] ?? 'much';
   const hasCrashes = fault.symptom === 'crashes';
   const hasAccessLogs = isCluster && random.chance(0.7);
   const hasMetrics = !isCluster || random.chance(0.7);
-  const watches = random.chance(hasCrashes ? 0.7 : 0.4) ? 'pods' : 'requests';
+  const watches = traffic === 'none' || random.chance(hasCrashes ? 0.7 : 0.4) ? 'pods' : 'requests';
   const sources: Outage['source'][] = ['api'];
   if (hasMetrics) sources.push('metrics', 'metrics');
   if (hasAccessLogs) sources.push('logs');
@@ -89,7 +92,7 @@ export function generateWorld(seed: number, index: number): World {
     platform,
     fault,
     fix: generateFix(random, platform, fault),
-    traffic: random.pick(['busy', 'much', 'little', watches === 'pods' ? 'none' : 'stops']),
+    traffic,
     usualShare: random.pick([0, 0, 0.01]),
     hasAccessLogs,
     metrics: hasMetrics ? { lagSeconds: random.pick(isCluster ? [0, 0, 15, 45] : [0, 60, 120]) } : undefined,

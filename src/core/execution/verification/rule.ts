@@ -1,4 +1,5 @@
 // The rule by which an indicator of work confirms a recovery.
+import { slotSeconds } from './slots.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
 import { type Course, selectSlots, wasBad } from './course.ts';
@@ -31,11 +32,13 @@ export function listRunsToConfirm(affected: readonly Course[], settings: Recover
 function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
   const { indicator, before, after, relapses } = course;
   const slots = selectSlots(selectLastRun(after, 'good'), indicator);
+  // One slot of a coarse source can fall into a pause that its earlier slots could not show.
+  const minSeconds = stabilityWindowSeconds + Math.max(0, (indicator.stepSeconds ?? 0) - slotSeconds);
   return {
     course,
     seconds: sumSeconds(slots),
     requests: sumTotals(slots),
-    requiredSeconds: 2 ** relapses * Math.max(stabilityWindowSeconds, getUnlikelyPause(before)),
+    requiredSeconds: 2 ** relapses * Math.max(minSeconds, getUnlikelyPause(before)),
     requiredRequests: 2 ** relapses * (indicator.kind === 'requests' ? minRequests : 0),
   };
 }
