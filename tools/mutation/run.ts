@@ -19,8 +19,8 @@ const areas: Record<string, { sources: string[]; tests: string[] }> = {
     ],
   },
   verification: {
-    sources: ['src/core/execution/verification/{assess,groups,trend,window,failure-size,controls,rollback-safety}.ts'],
-    tests: ['test/unit/core/execution/verification/{assess,recorded-verdicts,trends}.test.ts'],
+    sources: ['src/core/execution/verification/{assess,course,rule,harm,slots,significance,controls}.ts'],
+    tests: ['test/unit/core/execution/verification/{assess,recorded-verdicts}.test.ts'],
   },
 };
 

@@ -57,6 +57,14 @@ export const getSpread = (values: number[]) =>
 export const formatSpread = (spread: ReturnType<typeof getSpread>): string =>
   spread ? `${spread.median}, ${spread.p90}` : '-';
 
+const endings = {
+  recovered: 'Recovered',
+  looks_healthy: 'Looks healthy',
+  unverified: 'Not verified',
+  still_failing: 'Still failing',
+  worse: 'Worse',
+};
+
 /** Counts what became of the right fixes, and measures the time from their approval to their verdicts. */
 export function summarizeRightFixes(fixes: readonly RightFix[]) {
   const count = (test: (fix: RightFix) => boolean) => fixes.filter(test).length;
@@ -70,8 +78,10 @@ export function summarizeRightFixes(fixes: readonly RightFix[]) {
   return {
     total: fixes.length,
     undone: count(({ undoneAt }) => undoneAt !== undefined),
-    everInconclusive: count(({ verdicts }) => verdicts.some(({ verdict }) => verdict === 'inconclusive')),
-    finallyInconclusive: count(({ verdicts }) => verdicts.at(-1)?.verdict === 'inconclusive'),
+    endedAs: Object.fromEntries(
+      Object.keys(endings).map((name) => [name, count(({ verdicts }) => verdicts.at(-1)?.verdict === name)]),
+    ),
+    everUnverified: count(({ verdicts }) => verdicts.some(({ verdict }) => verdict === 'unverified')),
     withoutVerdict: count(({ verdicts }) => verdicts.length === 0),
     secondsToVerdict: measureTime(() => true),
     secondsToRecovered: measureTime((verdict) => verdict === 'recovered'),
@@ -85,8 +95,11 @@ export const formatShare = (count: number, total: number): string =>
 /** Returns the result of {@link summarizeRightFixes} as the rows of a table with two columns. */
 export const listRightFixRows = ({ total, ...summary }: ReturnType<typeof summarizeRightFixes>): string[][] => [
   ['Right fixes undone', formatShare(summary.undone, total)],
-  ['Right fixes that were inconclusive at some time', formatShare(summary.everInconclusive, total)],
-  ['Right fixes that ended as inconclusive', formatShare(summary.finallyInconclusive, total)],
+  ...Object.entries(endings).map(([verdict, name]) => [
+    `Right fixes that ended as "${name}"`,
+    formatShare(summary.endedAs[verdict] ?? 0, total),
+  ]),
+  ['Right fixes that were "Not verified" at some time', formatShare(summary.everUnverified, total)],
   ['Right fixes without a verdict when the trial ended', formatShare(summary.withoutVerdict, total)],
   [
     'Seconds from their approval to the first verdict (median, 90th percentile)',

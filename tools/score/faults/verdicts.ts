@@ -23,6 +23,7 @@ export interface VerifiedPlan extends Omit<VerificationHistory, 'record'> {
   /** Whether Mendgate reported a recovery, and did not take that back. The first of two fixes recovers with the second. */
   endsRecovered: boolean;
   isRecoveredWhileFailing: boolean;
+  looksHealthyWhileFailing: boolean;
 }
 
 const hasFailures = ({ samples }: Observation, start: number, end: number): boolean =>
@@ -44,10 +45,12 @@ export function judgeVerification(
   if (verification === undefined) return undefined;
   const { plans, claims } = observation.response;
   const lastVerdict = verification.verdicts.at(-1)?.verdict;
-  const sharesRecovery = lastVerdict === 'better' && claims.some((claim) => plans[claim.plan] === plan);
+  const sharesRecovery = lastVerdict === 'still_failing' && claims.some((claim) => plans[claim.plan] === plan);
   const { executedAt, verdicts, undoneAt } = verification;
   const verifiedAt = verdicts[0]?.at ?? observation.endedAt;
   const hitBy = observation.disturbances?.find(({ start, end }) => start < verifiedAt && end > executedAt);
+  const isSaidWhileFailing = (name: string) =>
+    verdicts.some(({ at, verdict }) => verdict === name && hasFailedThroughout(observation, at));
   return {
     title,
     approvedAt: decidedAt,
@@ -58,9 +61,8 @@ export function judgeVerification(
     hitBy,
     hasFailedWhenHit: hitBy !== undefined && hasFailures(observation, hitBy.start, hitBy.end),
     endsRecovered: lastVerdict === 'recovered' || sharesRecovery,
-    isRecoveredWhileFailing: verdicts.some(
-      ({ at, verdict }) => verdict === 'recovered' && hasFailedThroughout(observation, at),
-    ),
+    isRecoveredWhileFailing: isSaidWhileFailing('recovered'),
+    looksHealthyWhileFailing: isSaidWhileFailing('looks_healthy'),
   };
 }
 
@@ -83,6 +85,7 @@ export function summarizeVerifications(trials: readonly (readonly VerifiedPlan[]
     trials: trials.filter((own) => own.length > 0).length,
     trialsHit: trials.filter((own) => own.some(({ hitBy }) => hitBy)).length,
     recoveredWhileFailing: plans.filter(({ isRecoveredWhileFailing }) => isRecoveredWhileFailing).length,
+    looksHealthyWhileFailing: plans.filter(({ looksHealthyWhileFailing }) => looksHealthyWhileFailing).length,
     rightFixes: summarizeRightFixes(plans.filter(({ isRight }) => isRight)),
     disturbances: disturbances.filter((item) => item.plans > 0),
   };
@@ -99,6 +102,7 @@ export function listVerificationRows(summary: ReturnType<typeof summarizeVerific
       '"Recovered" although requests failed throughout the window',
       formatShare(summary.recoveredWhileFailing, summary.plans),
     ],
+    ['"Looks healthy" although they did', formatShare(summary.looksHealthyWhileFailing, summary.plans)],
   ];
   if (summary.trialsHit > 0)
     rows.push(['Trials disturbed during a verification', formatShare(summary.trialsHit, summary.trials)]);
@@ -116,6 +120,7 @@ export function listVerificationRows(summary: ReturnType<typeof summarizeVerific
 /** Says what went wrong in the verification of a plan, if anything. */
 export function listVerificationRemarks(plan: VerifiedPlan): string[] {
   const verdicts = plan.verdicts.map(({ verdict }) => verdict).join(', ') || 'no verdict';
+  if (plan.looksHealthyWhileFailing) return ['"Looks healthy" although requests failed throughout the window.'];
   if (plan.isRecoveredWhileFailing) return ['"Recovered" although requests failed throughout the window.'];
   if (plan.isRight && plan.undoneAt !== undefined) return [`A right fix was undone (${verdicts}).`];
   return plan.isRight && !plan.endsRecovered ? [`A right fix did not end as recovered (${verdicts}).`] : [];

@@ -1,8 +1,9 @@
 // A plan gets credit for a recovery only if the failure ended as the plan took effect.
+
 import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { wasDisturbed } from './controls.ts';
 import { type Course, listCourses, wasBad } from './course.ts';
-import { getUnlikelyPause } from './rule.ts';
+import { getUnlikelyPause, selectWork } from './rule.ts';
 import { isBad, selectBefore, selectFailure, selectLastRun, sumSeconds, sumTotals } from './timeline.ts';
 
 /** A failure that goes on for this long after a fix has taken effect was not ended by it. */
@@ -23,7 +24,8 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
   // A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show.
   if (select('availability').length > 0) return false;
   // Other indicators lag, so they cannot tell when a failure ended.
-  const prompt = select('requests').length > 0 ? select('requests') : select('errors');
+  const requests = selectWork(symptoms).filter(({ indicator }) => indicator.kind === 'requests');
+  const prompt = requests.length > 0 ? requests : select('errors');
   if (prompt.length === 0) return false;
   return (
     prompt.every((course) => hadEndedBefore(course, evidence)) || (!isDelayExplained && prompt.every(hasOutlastedFix))

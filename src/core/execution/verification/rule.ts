@@ -1,9 +1,10 @@
 // The rule by which an indicator of work confirms a recovery.
-import { slotSeconds } from './slots.ts';
+
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
 import { type Course, selectSlots, wasBad } from './course.ts';
-import { isBad, listRuns, selectLastRun, sumSeconds, sumTotals } from './timeline.ts';
+import { hasUnusualFailures, slotSeconds } from './slots.ts';
+import { isBad, listRuns, selectLastRun, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
 
 /** A fault that goes on pauses for as long as the rule asks once in this many times. */
 const odds = 100;
@@ -21,13 +22,22 @@ export interface Run {
 
 /** Lists the runs of the indicators that can confirm a recovery, with the one that should pass first at the start. */
 export function listRunsToConfirm(affected: readonly Course[], settings: RecoverySettings): Run[] {
-  const work = affected.filter((course) => course.indicator.isWork && wasBad(course));
-  // An alert or a check would pass in a pause that the counts can tell from a recovery.
-  const requests = work.filter(({ indicator }) => indicator.kind === 'requests');
-  return (requests.length > 0 ? requests : work)
+  return selectWork(affected)
     .map((course) => getRun(course, settings))
     .sort((a, b) => getRemainingSeconds(a) - getRemainingSeconds(b));
 }
+
+/** Selects the indicators of work that showed the fault, and only the counted requests if those clearly did. */
+export function selectWork(affected: readonly Course[]): Course[] {
+  const work = affected.filter((course) => course.indicator.isWork && wasBad(course));
+  const requests = work.filter(({ indicator }) => indicator.kind === 'requests');
+  const others = work.filter((course) => !requests.includes(course));
+  // An alert or a check would pass in a pause that the counts can tell from a recovery.
+  return others.length === 0 || requests.some(hadMoreThanStrays) ? requests : others;
+}
+
+const hadMoreThanStrays = ({ before }: Course): boolean =>
+  hasUnusualFailures({ total: sumTotals(before), failed: sumFailures(before) }, 0);
 
 function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
   const { indicator, before, after, relapses } = course;

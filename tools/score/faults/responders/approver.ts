@@ -31,7 +31,7 @@ import { runUserSteps } from './user-steps.ts';
 /** No plan is approved later than this after the first alert. The wait for a disturbance does not count. */
 const timeLimitsMs = { rules: 480_000, llm: 900_000 };
 
-/** A trial waits until this long after the last approval or disturbance for an open or inconclusive verification to end. */
+/** A trial waits until this long after the last approval or disturbance for an open verification to end. */
 const verdictLimitMs = 600_000;
 
 /** The evidence is saved this long after the first alert, even without a diagnosis. */

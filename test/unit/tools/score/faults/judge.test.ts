@@ -352,15 +352,15 @@ describe('a disturbed verification', () => {
   }
 
   test('counts despite the overload, with its late recovery', () => {
-    const report = buildReport([buildDisturbedTrial(starved, { inconclusive: 180, recovered: 260 })]);
+    const report = buildReport([buildDisturbedTrial(starved, { unverified: 180, recovered: 260 })]);
     expect(report.cases[0]?.invalid).toBeUndefined();
     expect(report.verification).toMatchObject({
       trialsHit: 1,
       recoveredWhileFailing: 0,
       rightFixes: {
         undone: 0,
-        everInconclusive: 1,
-        finallyInconclusive: 0,
+        everUnverified: 1,
+        endedAs: { recovered: 1, unverified: 0 },
         secondsToVerdict: { median: 80 },
         secondsToRecovered: { median: 160 },
       },
@@ -369,11 +369,10 @@ describe('a disturbed verification', () => {
   });
 
   test.each([
-    ['helped, and is reported with the second', 'better', [0, 1], true],
-    ['helped, but only the second is reported', 'better', [1], false],
-    ['helped, but an unanswered plan is reported', 'better', [-1, 1], false],
-    ['had no effect', 'no_effect', [0, 1], false],
-    ['stayed inconclusive', 'inconclusive', [0, 1], false],
+    ['helped, and is reported with the second', 'still_failing', [0, 1], true],
+    ['helped, but only the second is reported', 'still_failing', [1], false],
+    ['helped, but an unanswered plan is reported', 'still_failing', [-1, 1], false],
+    ['stayed unverified', 'unverified', [0, 1], false],
   ])('says whether the first of two fixes has recovered if it %s', (_, firstVerdict, reported, endsRecovered) => {
     const plans = [{ [firstVerdict]: 180 }, { recovered: 260 }].flatMap(
       (verdicts) => buildDisturbedTrial(starved, verdicts).observation?.response.plans ?? [],
