@@ -82,7 +82,7 @@ const awsChecker: PreconditionChecker = {
     const view = findAwsView(record, object);
     const detection = view && rule?.detect(view);
     if (view && !detection && rule?.isRecovered(view, facts))
-      return { is: 'gone', state: 'healthy', message: `${label} has recovered` };
+      return { is: 'gone', state: 'healthy', message: `${label} is healthy again` };
     const result: RevalidationResult =
       detection && isJsonEqual(detection.facts, facts)
         ? await checkAction(record, context)

@@ -19,16 +19,25 @@ const UnsampledRead = z.looseObject({
 export function translateExport(json: unknown): unknown {
   const { data } = AnyExport.safeParse(json);
   if (data === undefined) return json;
-  const { servedReleases = [], measuredFixes = [], evidence, ...fields } = data;
+  const { servedReleases = [], measuredFixes = [], guardrails, evidence, ...fields } = data;
   // A replay ignores the causes that users could once write themselves.
   const { rules: _, ...record } = evidence;
   return {
     healthyReleases: servedReleases,
     exhaustedFixes: [],
     ...fields,
+    guardrails: translateGuardrails(guardrails),
     measuredFixes: Array.isArray(measuredFixes) ? measuredFixes.map(translateMeasuredFix) : measuredFixes,
     evidence: { ...record, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
   };
+}
+
+const AwsGuardrails = z.looseObject({ aws: z.looseObject({}) });
+
+/** Adds the defaults of the limits that earlier versions did not have. */
+function translateGuardrails(guardrails: unknown): unknown {
+  const { data } = AwsGuardrails.safeParse(guardrails);
+  return data ? { ...data, aws: { maxConcurrency: 1000, maxCapacityUnits: 10_000, ...data.aws } } : guardrails;
 }
 
 /** A fix that was judged when any indicator could show a recovery. */

@@ -135,7 +135,7 @@ describe('during verification', () => {
     await server.reach('escalated');
     await server.pass(600);
     expect(await server.details()).toMatchObject({
-      overview: { label: 'Applied, not verified', done: [expect.stringContaining('chosen by bob: good enough')] },
+      overview: { label: 'Not verified', done: [expect.stringContaining('chosen by bob: good enough')] },
       episodes: [{ outcome: 'unknown' }],
       controls: [{ type: 'undo' }],
     });

@@ -268,12 +268,11 @@ describe('a plan without a cause', () => {
     ['scales', scale(3)],
     ['restarts', propose('workload.restart', 'web')],
     ['gives more memory to', setMemory('512Mi')],
-  ])('that %s a healthy workload is applied, not verified, and needs nobody', async (_, proposal) => {
+  ])('that %s a healthy workload looks healthy, and needs nobody', async (_, proposal) => {
     expect(await run(proposal, { scenario: 'demo-healthy' })).toMatchObject({
-      status: 'closed',
-      reason: expect.stringMatching(/^Applied, not verified: nothing that was measured/),
+      status: 'looks_healthy',
       succeeded: true,
-      proposals: [{ status: 'unverified' }],
+      proposals: [{ status: 'looks_healthy' }],
     });
   });
 

@@ -18,7 +18,7 @@ type Parts = Partial<Record<'incident' | 'remediation' | 'proposal' | 'request' 
 function summarize({ incident, remediation, proposal, request, operation, facts }: Parts) {
   const plan = {
     title: 'Fix',
-    action: { id: 'change.revert' },
+    action: { id: 'change.revert', params: {} },
     rootCause: 'a bad release',
     target: { kind: 'Deployment', name: 'cart' },
     steps: [{ type: 'git.change', title: 'Revert' }],
