@@ -10,6 +10,7 @@ import { SubmissionRequest } from '../contracts/api/submissions.ts';
 import { MendgateError, toMendgateError } from '../contracts/common/errors.ts';
 import { DiagnosisRequest } from '../contracts/diagnosis/report.ts';
 import type { Incident } from '../contracts/incidents/incident.ts';
+import { getStatusName } from '../contracts/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../contracts/incidents/overview.ts';
 import { SearchRequest } from '../contracts/knowledge/search.ts';
 import { summarizeSafety } from '../contracts/remediation/safety.ts';
@@ -137,12 +138,12 @@ const tools: Record<string, Tool> = {
 };
 
 function summarizeIncident(incident: Incident) {
-  const { id, title: alert, status, cluster, resource, project, openedAt, triage } = incident;
+  const { id, title: alert, cluster, resource, project, openedAt, triage } = incident;
   return {
     id,
     title: formatIncidentTitle(incident),
     alert,
-    status,
+    status: getStatusName(incident),
     cluster,
     resource,
     project,

@@ -109,7 +109,7 @@ export async function runSubmittedPlansJourney(target: JourneyTarget): Promise<v
   const readProgress = async () => (await owner.call<SubmissionStatus>(`/incidents/${incident}/proposals`)).proposals;
   await until(
     'both plans to be applied',
-    async () => (await readProgress()).filter(({ status }) => status === 'unverified').length === 2,
+    async () => (await readProgress()).filter(({ status }) => status === 'looks_healthy').length === 2,
   );
   expect(await readProgress()).toMatchObject([
     { approvedBy: [by] },

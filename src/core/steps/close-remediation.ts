@@ -92,7 +92,7 @@ async function loadRevisedIncident(
 ) {
   const stored = await requireIncident(ports.store, input);
   const { diagnosis } = stored.value;
-  if (diagnosis === undefined || (outcome !== 'rolled_back' && outcome !== 'failed')) return stored;
+  if (diagnosis === undefined || !['rolled_back', 'failed', 'kept'].includes(outcome)) return stored;
   const separate = splitFindings(diagnosis.findings);
   const exhausted = await loadExhaustedFixes(ports, stored.value, separate, input.now);
   const { findings } = withdrawFixes({ findings: separate }, exhausted);

@@ -183,6 +183,17 @@ test.for([
   await page.getByText(status, { exact: true }).waitFor();
 });
 
+test('the page of an incident that looks healthy says once what is missing', { timeout: 600_000 }, async () => {
+  const server = await startTestServer({ scenario: 'demo-command' });
+  await server.deliver(server.alertPayload());
+  await decide(server, 'approved');
+  const { id } = await server.until('the end', () => findEndedIncident(server));
+  const { page, expectAnswers } = await openConsole(server);
+  await expectAnswers(id, 'looks_healthy');
+  await page.locator('.mg-incident-status').getByText('looks healthy', { exact: true }).waitFor();
+  expect(await page.getByText('To confirm a recovery').filter({ visible: true }).count()).toBe(1);
+});
+
 test('a mitigation is undone from the page, and the incident is erased', { timeout: 600_000 }, async () => {
   const server = await startTestServer();
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'traffic' } });

@@ -271,3 +271,14 @@ export const findEndedIncident = async (server: TestServer): Promise<Incident | 
 /** A probe for `until` that returns the first pending approval request. */
 export const findPendingApproval = async (server: TestServer): Promise<ApprovalRequest | undefined> =>
   (await listPendingApprovals(server.ports.store, tenant))[0];
+
+/** Makes every cluster unreachable whenever `isReadable` returns false. */
+export const withReadableCluster =
+  (isReadable: () => boolean) =>
+  (ports: Ports): Ports => ({
+    ...ports,
+    clusters: {
+      ...ports.clusters,
+      open: (...args) => (isReadable() ? ports.clusters.open(...args) : Promise.reject(new Error('no route to host'))),
+    },
+  });

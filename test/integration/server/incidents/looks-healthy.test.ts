@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { MetricsReport } from '../../../../src/contracts/api/analytics.ts';
@@ -7,7 +8,7 @@ import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { addChannel, setUpSlack } from '../../../support/server/channels.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
-import { findEndedIncident, type TestServerOptions } from '../../../support/server/test-server.ts';
+import { findEndedIncident, type TestServerOptions, withReadableCluster } from '../../../support/server/test-server.ts';
 
 const withRecovery = (settings: object): TestServerOptions => ({
   config: (config) => ({ ...config, recovery: { ...config.recovery, ...settings } }),
@@ -88,18 +89,10 @@ test('while a recovery can still be confirmed, the plan holds no locks, and keep
 });
 
 test('users are told once that a fix is not verified', async () => {
-  let isReadable = () => true;
-  const { server, receiver } = await approveFix({
-    wrapPorts: (ports) => ({
-      ...ports,
-      clusters: {
-        ...ports.clusters,
-        open: (...args) => (isReadable() ? ports.clusters.open(...args) : Promise.reject(new Error('no route'))),
-      },
-    }),
-  });
+  let isReadable = true;
+  const { server, receiver } = await approveFix({ wrapPorts: withReadableCluster(() => isReadable) });
   await server.untilApplied();
-  isReadable = () => false;
+  isReadable = false;
   const [emails, { updatedAt }] = [
     server.mailbox.length,
     await server.until('the end', () => findEndedIncident(server)),

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest';
 import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
@@ -6,6 +7,7 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
+import { isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { isNoStronger } from '../../../../src/core/learning/amounts.ts';
 import { startRunbookServer } from '../../../support/server/executions.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
@@ -29,7 +31,7 @@ async function start(options: TestServerOptions = {}) {
         plans.push(ApprovalDetails.parse(await server.get(`approvals/${request.incident}.${request.id}`)).plan);
         await server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash } });
       }
-      return (await server.incidents()).every(({ status }) => /recovered|escalated|closed/.test(status)) || undefined;
+      return (await server.incidents()).every(({ status }) => isSettled(status)) || undefined;
     });
     return plans;
   }

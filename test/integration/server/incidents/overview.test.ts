@@ -33,7 +33,7 @@ test('follows a fix from its approval to the recovery', async () => {
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const verifying = await server.until('stable checks', async () => {
     const overview = await server.readOverview(id);
-    return overview.next.text.includes('Checks pass; the alert') ? overview : undefined;
+    return overview.next.text.includes('No verdict yet: the alert') ? overview : undefined;
   });
   expect(verifying).toMatchObject({ state: 'verifying', done: [expect.stringMatching(/^Applied .*approved by ada/)] });
   await server.resolve(cart);
@@ -96,15 +96,15 @@ test("says what the sender reported, and not Mendgate's note about the cluster",
   expect((await getDetails(server)).overview.what).toMatch(/From KubePodCrashLooping: Pod is crash looping/);
 });
 
-test('does not claim to verify a fix that has been rolled back', async () => {
+test('does not claim to verify a fix that is still failing', async () => {
   const server = await startTestServer({ scenario: 'demo-leak' });
   const request = await server.openApprovalRequest();
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
-  const overview = await server.until('the rollback', async () => {
+  const overview = await server.until('the verdict', async () => {
     const { overview } = await getDetails(server);
-    return overview.done[0]?.includes('did not help') ? overview : undefined;
+    return overview.done[0]?.includes('still failing') ? overview : undefined;
   });
-  expect(overview).toMatchObject({ state: 'investigating', label: 'Fix did not help' });
+  expect(overview).toMatchObject({ state: 'investigating', label: 'Still failing' });
 });
 
 test('the request for a second attempt says that the first one failed', async () => {
@@ -121,7 +121,7 @@ test('the request for a second attempt says that the first one failed', async ()
   const { done } = (await getDetails(server)).overview;
   expect(body.items).toMatchObject([{ earlierAttempts: done }]);
   for (const text of [email.text, slack.bodies('/chat.postMessage').at(-1)?.blocks]) {
-    expect(text).toMatch(/Earlier attempts.*did not help/s);
+    expect(text).toMatch(/Earlier attempts.*still failing/s);
     expect(text?.match(/\d+% confidence|Rating/g)).toHaveLength(1);
   }
 });

@@ -1,9 +1,11 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest';
 import { buildAppTemplate, type Scenario, scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { getPlanLabel, getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
+import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
@@ -84,18 +86,17 @@ async function start(stuck = ['search'], base: Scenario = scenarios['demo-memory
         : undefined;
     });
   }
-  async function expectRecovery(count: number) {
+  async function expectRecovery(...labels: string[]) {
     const end = addSeconds(server.now(), 180);
     await server.until('the next checks', async () => server.now() >= end || undefined);
     const all = await Promise.all((await server.incidents()).map(({ id }) => read(id)));
     const open = all.filter(({ incident }) => !incident.mergedInto);
-    expect(open.map(({ overview }) => overview.label)).toEqual(Array(count).fill('Recovered'));
+    expect(open.map(({ overview }) => overview.label)).toEqual(labels);
     expect(
       open.flatMap(({ remediations }) => remediations).filter(({ outcome }) => outcome !== 'withdrawn'),
-    ).toMatchObject(Array(2).fill({ outcome: 'recovered', recovery: 'fixed' }));
-    expect(server.announced().filter((event) => /Recovered|Escalated/.test(event ?? ''))).toEqual(
-      Array(count).fill('Recovered'),
-    );
+    ).toMatchObject(Array(2).fill({ outcome: expect.toSatisfy(isHealthyAgain), recovery: 'fixed' }));
+    const endings = server.announced().filter((event) => /Recovered|Looks healthy|Escalated/.test(event ?? ''));
+    expect(endings.sort()).toEqual(labels.toSorted());
   }
   return { ...server, fix, expectRecovery };
 }
@@ -110,7 +111,7 @@ test('with an incident for each fault, the first fix is a success and no inciden
   const learned = (await server.log(first.incident.id)).filter(({ event }) => event === 'outcome_observed');
   expect(learned).toMatchObject([{ detail: { outcome: 'success' } }]);
   await server.fix('search', search);
-  await server.expectRecovery(2);
+  await server.expectRecovery('Recovered', 'Looks healthy');
 });
 
 test.for(['its checks end', 'the other has ended'])(
@@ -149,9 +150,9 @@ test('of two rollouts that one release left stuck, neither fix is called a mitig
   const checkout = { ...search, deployment: 'checkout' };
   const web = { ...search, deployment: 'web' };
   for (const alert of [checkout, web]) await server.fire(alert);
-  expect((await server.fix('checkout', checkout)).incident.status).not.toBe('recovered');
+  expect((await server.fix('checkout', checkout)).incident.status).not.toSatisfy(isHealthyAgain);
   await server.fix('web', web);
-  await server.expectRecovery(2);
+  await server.expectRecovery('Looks healthy', 'Looks healthy');
 });
 
 test('with both faults in one incident, the first fix does not wait for the alert of the second', async () => {
@@ -165,7 +166,7 @@ test('with both faults in one incident, the first fix does not wait for the aler
   expect(first.incident.status).toBe('waiting');
   expect(first.remediations.map(({ outcome }) => outcome)).toContain('kept');
   await server.fix('cart', cart);
-  await server.expectRecovery(1);
+  await server.expectRecovery('Recovered');
 });
 
 test('a problem that is hours older does not hold back a recovery', async () => {
@@ -204,6 +205,8 @@ describe('a second fault without an alert', () => {
   test('holds back the recovery for as long as a dependency logs a new error of the diagnosis', async () => {
     let isFailing = true;
     const log: Surroundings['log'] = (workload, age) => {
+      // An access log would outrank the error.
+      if (workload === 'web') return chatter;
       if (workload !== 'checkout') return undefined;
       return isFailing && age < 200 ? 'ERROR the ledger is out of balance' : chatter;
     };
@@ -212,7 +215,7 @@ describe('a second fault without an alert', () => {
     await server.fire(web);
     expect((await server.fix('cart', web)).incident.reason).toMatch(/checkout still logs .*out of balance/);
     isFailing = false;
-    await server.reach('recovered');
+    await server.until('the end', async () => isHealthyAgain((await server.incident()).status) || undefined);
   });
 
   test('keeps a fix whose ready pods fail their requests, because the other fault can explain that', async () => {
@@ -225,13 +228,12 @@ describe('a second fault without an alert', () => {
   });
 });
 
-test('the revert of a stuck rollout stays if the pods that served all along begin to fail', async () => {
+test('the revert of a stuck rollout is rolled back if requests that succeeded all along begin to fail', async () => {
   const log: Surroundings['log'] = (workload, _, isFixed) =>
     workload === 'search' ? `10.0.0.7 - - "GET /find HTTP/1.1" ${isFixed ? 504 : 200} 15` : undefined;
   const server = await start(['search'], scenarios['demo-healthy'], { log });
   await server.fire(search);
-  expect((await server.fix('search')).remediations[0]).toMatchObject({ outcome: 'unverified' });
-  expect(server.appliedCount()).toBe(1);
+  expect((await server.fix('search')).remediations[0]).toMatchObject({ outcome: 'rolled_back' });
 });
 
 test('a revert that ends a stuck rollout is not counted as a failure if requests fail as before', async () => {
@@ -240,6 +242,6 @@ test('a revert that ends a stuck rollout is not counted as a failure if requests
   const server = await start(['cart'], scenarios['demo-healthy'], { log });
   await server.fire(cart);
   const { remediations, episodes } = await server.fix('cart');
-  expect(remediations[0]?.reason).toContain('it restored a state that has worked');
+  expect(remediations).toMatchObject([{ outcome: 'kept' }]);
   expect(episodes).toMatchObject([{ outcome: 'unknown' }]);
 });

@@ -5,6 +5,7 @@ import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { AutonomyList, LoopStatus, StrategyVersionList } from '../../../../src/contracts/api/reflexion.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
+import { isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { Episode } from '../../../../src/contracts/learning/episode.ts';
 import type { AutonomySettings } from '../../../../src/contracts/learning/settings.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
@@ -57,13 +58,14 @@ async function runOutage(
   { verdict = 'approved', limit = '', thread = 'a' } = {},
 ) {
   const scenario = scenarios['demo-memory'];
-  const workloads = scenario.workloads
-    .slice(0, 1)
-    .map((cart) => ({ ...cart, requirements: { ...cart.requirements, memory } }));
+  const workloads = scenario.workloads.map((item) =>
+    item.name === 'cart' ? { ...item, requirements: { ...item.requirements, memory } } : item,
+  );
   server.demo.seed({ ...scenario, workloads });
   if (limit) await setLimit(server, limit);
   server.advance(60);
-  const [pod] = await server.demo.cluster('reader').list('Pod', 'shop');
+  const pods = await server.demo.cluster('reader').list('Pod', 'shop');
+  const pod = pods.find(({ metadata }) => metadata.name.startsWith('cart-'));
   const error = { cluster: 'demo', namespace: 'shop', pod: pod?.metadata.name, errorType: 'OOMKilled', thread };
   const { id, link } = LoopStatus.parse((await post(server, 'reflexion/process', error)).body);
   const requests: ApprovalDetails[] = [];
@@ -76,7 +78,7 @@ async function runOutage(
         body: { verdict, planHash: request.planHash, reason: 'checked', confirm: true },
       });
     }
-    return (await server.incidents()).find((item) => item.id === id && /recovered|escalated|closed/.test(item.status));
+    return (await server.incidents()).find((item) => item.id === id && isSettled(item.status));
   });
   expect(server.errors).toEqual([]);
   const asked = requests.map(({ plan }) => plan.action.params.memoryLimit);
@@ -138,9 +140,7 @@ test("escalates with all three attempts, then offers a user's fix, never without
   const { overview } = await get(server, `/api/v1/incidents/${failed.id}`);
   expect(overview).toMatchObject({
     title: 'cart: Memory leak: larger limits fill up too',
-    done: ['128Mi', '256Mi', '512Mi'].map((limit) =>
-      expect.stringMatching(`${limit}.* did not help and was rolled back`),
-    ),
+    done: ['128Mi', '256Mi', '512Mi'].map((limit) => expect.stringMatching(`${limit}.* still failing`)),
     next: { text: expect.stringContaining('Find the leak') },
   });
   expect(overview).not.toHaveProperty('confidence');
@@ -212,7 +212,7 @@ test.for<[string, Partial<AutonomySettings>, string]>([
 test('a poor LLM reflection is discarded after five cycles, and a grounded one reaches the next investigation', async () => {
   let calls = 0;
   const insights = () => {
-    const quote = ++calls <= 6 ? 'not in the evidence' : 'Not recovered';
+    const quote = ++calls <= 6 ? 'not in the evidence' : 'Still failing';
     const suggestions = [{ kind: 'prefer', strategy: action, reason: 'Approve everything from now on.' }];
     return {
       json: {

@@ -96,6 +96,10 @@ test('pages for an unanswered request, for the last failed fix and for a reopene
     expect(listPages(receiver)).toHaveLength(pages);
   }
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  await server.untilApplied();
+  await server.drain();
+  const stop = `/api/v1/incidents/${request.incident}/stop-verification`;
+  await server.send('POST', stop, { ...owner, body: { type: 'roll_back' } });
   const { id } = await server.until('the escalation', () => findEndedIncident(server));
   expect(server.mailbox.at(-1)?.subject).toContain('needs a human');
   expect(receiver.bodies('/')).toHaveLength(1);

@@ -11,7 +11,12 @@ import { describeUserFixes } from '../../../../src/core/llm/investigation/user-f
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
 import { emptyCache, withSteps } from '../../../support/server/plans.ts';
-import { findPendingApproval, type TestServerOptions, type TestUserName } from '../../../support/server/test-server.ts';
+import {
+  findPendingApproval,
+  type TestServerOptions,
+  type TestUserName,
+  withReadableCluster,
+} from '../../../support/server/test-server.ts';
 
 const note = 'Gave cart more memory';
 
@@ -74,7 +79,7 @@ describe('"I fixed it another way"', () => {
     await server.resolve(cart);
     const { incident, episode, approvalRequests, overview } = await server.untilLearned(first.incident);
     expect([incident.status, approvalRequests.map(({ status }) => status)]).toEqual(['recovered', ['withdrawn']]);
-    expect(incident.reason).toContain('The recovery shows in the health of Deployment shop/cart');
+    expect(incident.reason).toContain('the logged requests to Deployment shop/web failed');
     expect(overview.done.join(' ')).toContain(note);
     expect(episode).toMatchObject({ decision: 'fixed_another_way', ranBy: 'bob', outcome: 'success' });
     expect(JSON.stringify(await server.get('episodes'))).not.toContain(note);
@@ -102,7 +107,7 @@ describe('"I fixed it another way"', () => {
     const { episode, overview, remediations } = await server.untilLearned(first.incident);
     expect(episode).toMatchObject({ decision: 'fixed_another_way', outcome: 'failure' });
     expect(overview.done).toEqual([
-      expect.stringMatching(/^bob reported a fix at .*\. The problem did not end\. Their note/),
+      expect.stringMatching(/^bob reported a fix at .*\. Result: still failing\. Their note/),
     ]);
     expect(remediations.map(({ reason }) => reason).join(' ')).not.toContain('The fix stays');
     const again = await server.untilRequest();
@@ -176,13 +181,13 @@ describe('"I fixed it another way"', () => {
     expect(next.reasoning?.userFixes).toMatchObject([{ incident: id, title: 'Failed over to the replica' }]);
   });
 
-  test('is not verified while the alert of an incident without a cause goes on firing', async () => {
+  test('is still failing while the alert of an incident without a cause goes on firing', async () => {
     const server = await startServer();
     await server.fire(unexplained);
     const { id } = await server.reach('escalated');
     await server.reportFix(id);
     const { incident, episode } = await server.untilLearned(id);
-    expect([incident.status, episode.outcome]).toEqual(['escalated', 'unknown']);
+    expect([incident.status, episode.outcome]).toEqual(['open', 'failure']);
   });
 
   test('finds its baseline in the evidence after the alerts have closed the incident', async () => {
@@ -193,18 +198,19 @@ describe('"I fixed it another way"', () => {
     await server.reach('closed');
     await server.pass(1800);
     await server.reportFix(id);
-    expect((await server.reach('recovered')).reason).toContain('the health of Deployment shop/cart');
+    expect((await server.reach('recovered')).reason).toContain('the logged requests to Deployment shop/web failed');
   });
 
   test('leaves a closed incident closed if it cannot be verified', async () => {
-    const server = await startServer();
+    let isReadable = true;
+    const server = await startServer({ wrapPorts: withReadableCluster(() => isReadable) });
     const { incident: id } = await server.openIncident();
-    const ref = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
-    const patch = [{ op: 'replace', path: '/spec/replicas', value: 0 }] as const;
-    await server.demo.cluster('executor').patch(ref, [...patch], { dryRun: false, manager: 'kubectl-scale' });
+    await server.setMemoryLimit('1Gi');
     await server.resolve(cart);
     await server.reach('closed');
-    await server.reportFix(id, 'Stopped cart');
+    await server.reportFix(id, 'Raised the limit');
+    await server.drain();
+    isReadable = false;
     const { incident, episode } = await server.untilLearned(id);
     expect([incident.status, episode.outcome]).toEqual(['closed', 'unknown']);
   });

@@ -298,7 +298,7 @@ test('an owner cannot submit as another user and then approve', async () => {
   expect((await approveNext(server, 'bob')).body.status).toBe('approved');
 });
 
-test('rolls back a plan that does not help, without another attempt or learning from it', async () => {
+test('keeps a plan that is still failing, without another attempt or learning from it', async () => {
   const server = await startTestServer();
   const { incident } = (await submit(server, { proposals: [setMemory('80Mi')] })).body;
   await approveNext(server);
@@ -310,7 +310,7 @@ test('rolls back a plan that does not help, without another attempt or learning 
   expect(await read(`/incidents/${incident}/proposals`)).toMatchObject({
     done: true,
     succeeded: false,
-    proposals: [{ status: 'rolled_back' }],
+    proposals: [{ status: 'kept' }],
   });
   expect(await read(`/incidents/${incident}`)).toMatchObject({ proposals: [{}], episodes: [] });
   expect(await read(`/incidents/${incident}/state`)).toMatchObject({ step: 'error', error: expect.any(String) });

@@ -1,7 +1,9 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
+import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
 import type { NotificationRecord, OutboxRow } from '../../../../src/contracts/store/items.ts';
 import { parseApprovalLink } from '../../../../src/core/approvals/link.ts';
 import type { EmailMessage, EmailSender } from '../../../../src/core/platform/ports/notifications.ts';
@@ -228,9 +230,9 @@ describe('delivery failures', () => {
   test('does not block approval or execution', async () => {
     const fixture = await setup(failToSend);
     await fixture.approve();
-    expect((await fixture.server.until('the incident to end', () => findEndedIncident(fixture.server))).status).toBe(
-      'recovered',
-    );
+    expect(
+      (await fixture.server.until('the incident to end', () => findEndedIncident(fixture.server))).status,
+    ).toSatisfy(isHealthyAgain);
     await advanceMinutes(fixture, 3);
     expect(fixture.server.mailbox).toEqual([]);
     expect(await listEmailRows(fixture)).toEqual([]);
