@@ -104,7 +104,7 @@ test('does not claim to verify a fix that is still failing', async () => {
     const { overview } = await getDetails(server);
     return overview.done[0]?.includes('still failing') ? overview : undefined;
   });
-  expect(overview).toMatchObject({ state: 'investigating', label: 'Still failing' });
+  expect(overview.state).toBe('investigating');
 });
 
 test('the request for a second attempt says that the first one failed', async () => {

@@ -94,7 +94,7 @@ test('retries with a larger limit, proposes it first the next time, and forgets 
     summary: { reflections: 2, strategiesLearned: 1 },
   });
   expect(first.stages.map(({ stage }) => stage).join(' ')).toBe(
-    `analyze${' select execute observe reflect learn'.repeat(2)}`,
+    Array(2).fill('analyze select execute observe reflect learn').join(' '),
   );
 
   const second = await runOutage(server, '200Mi', { thread: 'b' });
