@@ -31,6 +31,7 @@ const partitions = {
   schedules: keys.scheduleState,
   /** Only shown to users. Incidents and plans collect their own evidence. */
   probeRuns: (tenant, id) => keys.probeRun(tenant, id, id),
+  sentRequests: keys.sentRequests,
   repositories: keys.repository,
   killSwitch: keys.killSwitch,
   auditAnchor: keys.anchor,

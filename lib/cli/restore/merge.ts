@@ -28,6 +28,7 @@ const configurationTypes = listTypes(
 const presentOnlyTypes = listTypes(
   ...(['token', 'ticket', 'slackAccount', 'connection', 'socket', 'invitation', 'identity', 'owners'] as const),
   ...(['lock', 'circuit', 'sharedRead', 'llmTurns', 'llmQueuedReview', 'selfTest', 'killSwitch', 'restore'] as const),
+  'sentRequests',
 );
 const logTypes = listTypes('log', 'logHead');
 

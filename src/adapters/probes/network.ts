@@ -9,8 +9,10 @@ import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
 import type { CertificateObservation, HttpObservation } from '../../contracts/probes/observations.ts';
+import { probeUserAgent } from '../../contracts/probes/own-requests.ts';
 import type { AddressProber, Prober } from '../../core/platform/ports/probes.ts';
 import { buildSocketOptions, type Endpoint, toEndpoint } from '../shared/outbound.ts';
+import { sendRequests } from './own-requests.ts';
 
 const maxRedirects = 10;
 const maxBodyBytes = 1024 * 1024;
@@ -50,6 +52,7 @@ const createProber = (restrict: Restriction): Prober => ({
   connect: (probe, seconds) => withTimeout(seconds, (signal) => openSocket(probe, signal, restrict)),
   resolve: (probe, seconds) => withTimeout(seconds, (signal) => resolveName(probe, signal, restrict)),
   readCertificate: (probe, seconds) => withTimeout(seconds, (signal) => readCertificate(probe, signal, restrict)),
+  sendRequests,
   readSecret: unavailable('secrets in probes'),
   render: unavailable('browser probes'),
   runCommand: unavailable('command probes'),
@@ -109,7 +112,7 @@ function send(
   const request = url.startsWith('https:') ? requestHttps : requestHttp;
   const options = {
     method,
-    headers: { 'user-agent': 'mendgate-probe', accept: '*/*', 'accept-encoding': 'identity', ...headers },
+    headers: { 'user-agent': probeUserAgent, accept: '*/*', 'accept-encoding': 'identity', ...headers },
     agent: false,
     lookup: restrict(toEndpoint(url)),
     rejectUnauthorized: !insecure,

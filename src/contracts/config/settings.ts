@@ -82,6 +82,8 @@ export const RecoverySettings = z.strictObject({
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
   /** How long to watch a Kubernetes object for a recurrence that no alert reports (default 1800). */
   watchSeconds: z.int().min(0).max(86400).optional(),
+  /** Whether Mendgate sends [its own requests](../guides/service-probes.md#verify-a-fix-with-requests) to verify a fix (default true). */
+  sendRequests: z.boolean().optional(),
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
 nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');

@@ -68,11 +68,15 @@ function listReasons(context: PlanContext, readers: Readers): Entry[] {
     ...describeUndoReason(context, readers),
     ...toEntries('Cause', describeCause(plan)),
     ...toEntries('Fix', showsSolution && plan.solution, { isBackground: true }),
+    ...toEntries('Verification', describeOwnRequests(plan), { isBackground: true }),
     ...toEntries('Severity', severity),
     ...toEntries('Origin', describeRequester(context)),
     ...toEntries('Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts), { level: 'info' }),
   ];
 }
+
+const describeOwnRequests = ({ address }: Plan): string | undefined =>
+  address && `Mendgate sends about one GET a second to ${address.url} until it has a verdict.`;
 
 function describeCause({ opinion, origin, rootCause }: Plan): string {
   if (opinion?.verdict === 'recommended') return `${opinion.reason} (${opinionLabel})`;

@@ -7,6 +7,7 @@ import { Instant } from '../common/time.ts';
 import { ConnectionInfo } from '../connectors/request.ts';
 import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
+import { RequestAddress } from '../probes/own-requests.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
 import { DryRunMethod } from './dry-run.ts';
 import { SafetyWarning } from './safety.ts';
@@ -269,6 +270,8 @@ export const Plan = z.strictObject({
   /** A sentence for each thing that the plan depends on, and that the safety check could not see. */
   notes: z.array(z.string()).min(1).optional(),
   opinion: Opinion.optional(),
+  /** Where Mendgate sends its own requests, from the proposal until the verdict. The dry run sets it. */
+  address: RequestAddress.optional(),
   /** What a user's commands name: the cluster's `context` in a kubeconfig, and the proposal. The dry run sets it. */
   location: z.strictObject({ context: z.string().optional(), proposal: z.string() }).optional(),
 });

@@ -4,6 +4,7 @@ import { loadRemediationContext, RemediationInput } from '../incidents/remediati
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
+import { findRequestAddress } from '../probes/own-requests/address.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /**
@@ -22,10 +23,11 @@ export const dryRunPlan = defineStep({
     const { dryRun, steps } = await dryRunSteps({ ports, proposal: initial, now });
     const cluster = ports.inventory.clusters.find(({ id }) => id === initial.cluster);
     const location = { context: cluster && getKubeContext(cluster), proposal: initial.id };
+    const address = await findRequestAddress(ports, initial);
     const receipt = `${getStepIdempotencyKey('dry-run-plan', input)}#${initial.id}`;
     return commit<{ ok: boolean }>(store, { tenant, incident, receipt }, async () => {
       const { proposal } = await loadRemediationContext(store, input);
-      const plan = { ...proposal.value.plan, steps, location };
+      const plan = { ...proposal.value.plan, steps, location, address };
       const planHash = computePlanHash(plan);
       return {
         output: { ok: dryRun.ok },

@@ -1,11 +1,14 @@
 import pMap from 'p-map';
+import * as z from 'zod';
 import type { Instant } from '../../contracts/common/time.ts';
+import { RequestJob } from '../../contracts/probes/own-requests.ts';
 import type { ProbeReport } from '../../contracts/probes/report.ts';
 import { ProbeJob, type StoredManifest } from '../../contracts/probes/schedule.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { deleteItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { sendDueRequests } from '../probes/own-requests/send.ts';
 import { runProbes } from '../probes/run-probes.ts';
 import { resolveFailures, sendAlerts, trackFailures } from '../probes/services/alerts.ts';
 import {
@@ -27,12 +30,18 @@ type JobPorts = StepPorts<'process-probe-job'>;
 const maxRepeats = 10;
 const maxDeletions = 200;
 
-/** Probes a stored manifest, stores the report, sends alerts and deletes expired runs. */
+/** Probes a stored manifest, stores the report, sends alerts and deletes expired runs. Or it sends a waiting plan's requests. */
 export const processProbeJob = defineStep({
   id: 'process-probe-job',
   name: 'Process probe job',
-  input: ProbeJob,
-  async run(ports, { run, ...ref }) {
+  input: z.union([ProbeJob, RequestJob]),
+  async run(ports, job) {
+    if ('address' in job) {
+      const now = ports.clock.now();
+      if (now < job.until) await sendDueRequests(ports, job.tenant, job.address, now);
+      return null;
+    }
+    const { run, ...ref } = job;
     const stored = await loadItem(ports.store, schemas.manifest, keys.manifest(ref.tenant, ref.manifest));
     if (stored === undefined) await cleanUpManifest(ports, ref);
     else {

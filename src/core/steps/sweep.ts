@@ -15,6 +15,7 @@ import { indexes } from '../platform/store/keys.ts';
 import { readRetentionTime, saveClockReading } from '../platform/store/retention-time.ts';
 import { parseItem, schemas } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
+import { queueOwnRequests } from '../probes/own-requests/waiting-plans.ts';
 import { queueDueProbes } from '../probes/services/schedule.ts';
 import { deliverOutbox } from './deliver-outbox.ts';
 import { defineStep, type StepPorts } from './step.ts';
@@ -43,6 +44,7 @@ export const sweep = defineStep({
     const parts: Record<string, (share: SweepShare) => Promise<unknown>> = {
       clock: () => saveClockReading(store, tenant, now),
       probes: () => queueDueProbes(ports, tenant),
+      requests: (share) => queueOwnRequests(ports, share),
       // The turn of a workflow that was lost has expired, and nothing else may pass it on.
       turns: () => passTurn(ports, { tenant, now }),
       channels: () => queueOverdueDeliveries(ports, tenant, now),

@@ -30,6 +30,7 @@ import { buildSuspension } from '../learning/suspensions.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { sendDueRequests } from '../probes/own-requests/send.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 type Output = { verdict: 'continue' | Conclusion['next']; waitSeconds: number };
@@ -46,11 +47,13 @@ export const verifyRecovery = defineStep({
     const proposal = initial.proposal.value;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const previous = (await requireVerification(store, proposal)).value;
-    // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
-    // has asked it to stop.
+    // Between two checks of the target, the workflow wakes only to send Mendgate's own requests, and to see whether the
+    // alerts have resolved or an approver has asked it to stop.
     const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (previous.reason !== 'alert' || (await findFiringAlert(store, initial.incident.value))))
+    if (dueInSeconds > 0 && (previous.reason !== 'alert' || (await findFiringAlert(store, initial.incident.value)))) {
+      if (proposal.plan.address) await sendDueRequests(ports, tenant, proposal.plan.address, ports.clock.now());
       return { verdict: 'continue', waitSeconds: Math.min(dueInSeconds, getWakeInterval(previous)) } satisfies Output;
+    }
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     const { stopRequest } = proposal;
     if (stopRequest)

@@ -1,4 +1,5 @@
 // Runs the real readers and the assessment on the sources that a test supplies, without a server or a workflow.
+
 import type { Alert } from '../../../src/contracts/alerts/alert.ts';
 import type { AlertQueryResult } from '../../../src/contracts/alerts/query.ts';
 import type { Instant } from '../../../src/contracts/common/time.ts';
@@ -19,6 +20,7 @@ import {
   startVerification,
 } from '../../../src/core/execution/verification/measure.ts';
 import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
+import type { Prober } from '../../../src/core/platform/ports/probes.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
@@ -31,6 +33,7 @@ export interface Moment {
   cluster?: QueryContext['cluster'];
   source?: Partial<EvidenceClient> | undefined;
   aws?: ClusterStateRecord;
+  prober?: Partial<Prober>;
 }
 
 /** The circumstances of a fix. */
@@ -76,11 +79,16 @@ export async function measureFix(plan: Plan, before: Moment, options: FixOptions
   if (alert) await storeAlert(store, alert, before.at);
   const ids = { id: 'p1', tenant: incident.tenant, incident: incident.id };
   const proposal = { ...ids, plan, createdAt: before.at, ...(before.cluster && { cluster: 'test' }) } as Proposal;
-  const sections: Record<string, object> = { diagnosis: collectionSettings, probes: { verify: [] } };
+  const sections: Record<string, object> = {
+    diagnosis: collectionSettings,
+    recovery: settings,
+    probes: { verify: [] },
+  };
 
-  function toContext({ at, cluster, source, aws }: Moment): CheckContext {
+  function toContext({ at, cluster, source, aws, prober }: Moment): CheckContext {
     const ports = {
       store,
+      prober,
       clock: { now: () => at },
       clusters: { open: async () => cluster },
       evidence: { open: async () => (source ? [{ name: 'metrics', ...source }] : []) },

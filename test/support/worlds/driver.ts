@@ -14,6 +14,7 @@ import {
   getWakeInterval,
   scheduleRecheck,
 } from '../../../src/core/execution/verification/schedule.ts';
+import { sendDueRequests } from '../../../src/core/probes/own-requests/send.ts';
 import type { Answer, Responder } from './run.ts';
 
 /** Verifies a fix as Mendgate does. Only the stored record is carried from one check to the next. */
@@ -43,7 +44,7 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
     if (getTimeUntilCheck(record, now) === 0 || hasAlertEnded) {
       const context = createCheckContext(ports, proposal, now, record.startedAt);
       record = Verification.parse(await checkRecovery(context, incident, record, settings));
-    }
+    } else if (proposal.plan.address) await sendDueRequests(ports, proposal.tenant, proposal.plan.address, now);
     const goesOn = conclude();
     const { verdict, message } = record;
     const waitSeconds = Math.min(
@@ -53,3 +54,6 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
     return { verdict, action, message, record, waitSeconds: goesOn ? waitSeconds : undefined };
   };
 };
+
+mendgate.whileWaiting = async (ports, { tenant, plan }) =>
+  plan.address && sendDueRequests(ports, tenant, plan.address, ports.clock.now());

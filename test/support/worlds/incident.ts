@@ -71,6 +71,7 @@ function buildPlan(world: World): Plan {
       // A diagnosis knows the pauses between crashes, but not those between failed requests.
       ...(hasCrashes && fault.pattern === 'intermittent' && { longestGapSeconds: fault.pauseSeconds }),
     },
+    ...(world.hasAddress && { address: { url: 'https://shop.example/cart', source: 'probe' } }),
     diff: '',
     rollback: 'Change cart back',
     blastRadius: { workloads: 1, replicas: 1, services: [] },

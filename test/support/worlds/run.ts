@@ -16,7 +16,7 @@ import { createCluster } from './cluster.ts';
 import { buildIncident } from './incident.ts';
 import { createPrometheus } from './prometheus.ts';
 import { getClockError, refuse, type Scene, toWorldInstant } from './sources.ts';
-import { getResolveTime } from './truth.ts';
+import { answerRequests, getResolveTime } from './truth.ts';
 import { isDuring, type World } from './world.ts';
 
 type WorldPorts = Pick<Ports, (typeof verifierPorts)[number]>;
@@ -36,7 +36,13 @@ export interface Answer {
 export type TimedAnswer = Answer & { at: number };
 
 /** The code under test. It is called just before the fix, and returns the function that makes each later check. */
-export type Responder = (ports: WorldPorts, incident: Incident, proposal: Proposal) => Promise<() => Promise<Answer>>;
+export interface Responder {
+  (ports: WorldPorts, incident: Incident, proposal: Proposal): Promise<() => Promise<Answer>>;
+  /** Called every 15 seconds while the plan waits for its approval. */
+  whileWaiting?(ports: WorldPorts, proposal: Proposal): Promise<unknown>;
+}
+
+const jobSeconds = 15;
 
 const settings = createSettingsReader(
   createModelStore(),
@@ -55,7 +61,10 @@ function createPorts(scene: Scene): WorldPorts {
     clusters: { open: async () => cluster },
     evidence: { open: async () => sources },
     aws: createAws(scene),
-    prober: unused as Ports['prober'],
+    prober: {
+      ...(unused as Ports['prober']),
+      sendRequests: async (_address, count) => answerRequests(scene.world, scene.now, count),
+    },
     connectors: unused as Ports['connectors'],
   };
 }
@@ -75,6 +84,9 @@ export async function runWorld(
   const { incident, proposal, alert } = buildIncident(world);
   const stored = { key: keys.alert(incident.tenant, incident.id, alert.id), rev: 1, value: alert };
   await ports.store.write([createItem(schemas.alert, stored.key, alert)]);
+  for (scene.now = -(world.approvalSeconds ?? 0); scene.now < 0; scene.now += jobSeconds)
+    await responder.whileWaiting?.(ports, proposal);
+  scene.now = 0;
   const check = await responder(ports, incident, proposal);
   const answers: TimedAnswer[] = [];
   const resolveTime = getResolveTime(world);

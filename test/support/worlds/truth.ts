@@ -1,5 +1,6 @@
 // What really happens in a world, whether or not a source reports it.
 
+import type { RequestResult } from '../../../src/contracts/probes/own-requests.ts';
 import { isDuring, never, requestsPerMinute, type Span, type World } from './world.ts';
 
 /** The services of every world. */
@@ -98,6 +99,13 @@ export function listRequests(world: World, service: Service, { from, to }: Span)
   }
   return requests;
 }
+
+/** Answers Mendgate's own requests to `web`, which no other source counts. */
+export const answerRequests = (world: World, at: number, count: number): RequestResult[] =>
+  Array.from({ length: count }, (_, index) => [
+    drawNumber(world.seed + 2, Math.floor(at) - index) < getFailedShare(world, 'web', at) ? 503 : 200,
+    20,
+  ]);
 
 /** Returns a number from 0 to 1 that depends only on its arguments, so that every source sees the same requests. */
 function drawNumber(seed: number, index: number): number {

@@ -50,6 +50,10 @@ export interface World {
   /** The share of the requests that have always failed. */
   usualShare: number;
   hasAccessLogs: boolean;
+  /** Set if an owner has configured an address of `web`. Mendgate's requests fail as those of users do. */
+  hasAddress?: boolean;
+  /** For how long the plan waits for its approval. Defaults to no time. */
+  approvalSeconds?: number;
   metrics: { lagSeconds: number } | undefined;
   alert: { watches: 'requests' | 'pods'; lagSeconds: number } | undefined;
   outage: Outage | undefined;

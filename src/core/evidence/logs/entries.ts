@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { probeUserAgent } from '../../../contracts/probes/own-requests.ts';
 import { parseJsonLogLine, unwrapJsonRecord } from './json-line.ts';
 import { detectLogLevel, findLevelName, isFatalLevel, type LogLevel } from './level.ts';
 import { shortenQuote } from './quote.ts';
@@ -158,7 +159,8 @@ export function summarizeEntry({ line, exception }: LogEntry): string {
 const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;
 /** Whether an entry is a health check or scrape. They succeed while real requests fail, and arrive without any traffic. */
 export const isMonitoring = ({ request, line }: LogEntry): boolean =>
-  request !== undefined && (monitoringPath.test(request.path) || line.includes('kube-probe/'));
+  request !== undefined &&
+  (monitoringPath.test(request.path) || line.includes('kube-probe/') || line.includes(probeUserAgent));
 
 /** After a timestamped error or warning, lines without a timestamp are its exception message or stack trace. */
 const isUnmarked = (line: string, collectedAt: Instant): boolean =>

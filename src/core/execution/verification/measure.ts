@@ -1,4 +1,5 @@
 // Runs the readers before a fix and at each check after it, and has their measurements assessed.
+
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
@@ -18,6 +19,7 @@ import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './re
 import { readLogs } from './readers/logs/logs.ts';
 import { readMetrics } from './readers/metrics.ts';
 import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
+import { readOwnRequests } from './readers/own-requests.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
 import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
 import { readRunbookChecks } from './readers/runbook.ts';
@@ -44,6 +46,7 @@ const workloadReaders: Record<string, Reader> = {
 };
 /** These measure the symptoms. Each sees what those before it have measured. */
 const symptomReaders: Record<string, Reader> = {
+  'requests of Mendgate': readOwnRequests,
   probes: readConfiguredProbes,
   'alert queries': readAlertQueries,
   alerts: readAlerts,

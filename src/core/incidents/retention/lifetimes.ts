@@ -70,6 +70,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   idempotency: { after: 'expiry', list: indexes.idempotency },
   correlationKey: { after: 'evidence', list: byAge('CORRELATION') },
   sharedRead: { after: 'evidence', list: byAge('READ') },
+  sentRequests: { after: 'evidence', list: byAge('REQUESTS') },
   report: { after: 'evidence', list: indexes.reports, getTime: getCreationTime },
   deadLetter: { after: 'evidence', list: indexes.deadLetters, getTime: getCreationTime },
   llmCounter: { after: 'incident', list: byAge('LLMUSAGE') },

@@ -6,6 +6,7 @@ import type {
   HttpObservation,
   PageObservation,
 } from '../../../contracts/probes/observations.ts';
+import type { RequestAddress, RequestResult } from '../../../contracts/probes/own-requests.ts';
 
 /**
  * Observes services without changing them. A `MendgateError` means that the probe could not run. Any other error means
@@ -16,6 +17,11 @@ export interface Prober {
   prepare?(types: ReadonlySet<Probe['type']>): Promise<void>;
   readSecret(name: string): Promise<string>;
   request(probe: ProbeOf<'http'>, timeoutSeconds: number): Promise<HttpObservation>;
+  /**
+   * Sends GETs without credentials, follows no redirect, and takes at most a few seconds. A request that gets no answer
+   * is a result, and not an error.
+   */
+  sendRequests(address: RequestAddress, count: number): Promise<RequestResult[]>;
   connect(probe: ProbeOf<'tcp'>, timeoutSeconds: number): Promise<void>;
   resolve(probe: ProbeOf<'dns'>, timeoutSeconds: number): Promise<string[]>;
   readCertificate(probe: ProbeOf<'tls'>, timeoutSeconds: number): Promise<CertificateObservation>;

@@ -139,6 +139,7 @@ export const keys = {
     buildKey(runbookPartition(tenant), `VERSION#${name}#${padSequence(version)}`),
   manifest: (tenant: string, name: string) => buildKey(`${tenant}#MANIFESTS`, `MANIFEST#${name}`),
   scheduleState: (tenant: string, manifest: string) => buildKey(`${tenant}#SCHEDULES`, `MANIFEST#${manifest}`),
+  sentRequests: (tenant: string, target: string) => buildKey(`${tenant}#REQUESTS#${target}`, 'REQUESTS'),
   enhancement: (tenant: string, run: string) => buildKey(llmPartition(tenant, 'probe-reports'), run),
   probeRun: (tenant: string, manifest: string, id: string) => buildKey(`${tenant}#PROBERUNS#${manifest}`, id),
   repository: (tenant: string, id: string) => buildKey(`${tenant}#REPOSITORIES`, `REPOSITORY#${id}`),

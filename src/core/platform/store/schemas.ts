@@ -48,6 +48,7 @@ import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { CitedText, LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { LlmTurns, QueuedReview } from '../../../contracts/llm/turns.ts';
+import { SentRequests } from '../../../contracts/probes/own-requests.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
 import { RecentExecutions } from '../../../contracts/remediation/policy.ts';
 import {
@@ -134,6 +135,7 @@ export const schemas = {
   sharedRead: defineSchema('READ', SharedRead, ({ lease, latest }, key) =>
     listByAge('READ', key, (lease ?? latest)?.until),
   ),
+  sentRequests: defineSchema('REQUESTS', SentRequests, ({ sentAt }, key) => listByAge('REQUESTS', key, sentAt)),
   recording: defineSchema('RECORDING', Recording, (value) => ({
     list: indexes.recordings(value.tenant),
     order: value.cluster,

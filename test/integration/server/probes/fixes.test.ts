@@ -37,7 +37,7 @@ async function approve(server: HttpTestServer, before = (): unknown => undefined
 test('a fix that is submitted again does not run twice', async () => {
   const { docker, server, submit } = await setUp(oomKilled);
   await submit();
-  expect(await approve(server)).toBe('recovered');
+  expect(await approve(server)).toBe('looks_healthy');
   expect((await submit()).body.opened).toBe(false);
   expect(docker.writes).toEqual(['update db', 'start db']);
 });
@@ -49,7 +49,7 @@ test.each([
 ])('leaves a container alone that %s', async (_name, change) => {
   const { docker, server, submit } = await setUp(oomKilled);
   await submit();
-  expect(await approve(server, () => Object.assign(docker.containers[0] ?? {}, change))).not.toBe('recovered');
+  expect(await approve(server, () => Object.assign(docker.containers[0] ?? {}, change))).not.toBe('looks_healthy');
   expect(docker.writes).toEqual([]);
 });
 
@@ -82,7 +82,7 @@ test('a server that may only read containers suggests the fix, and sees that a u
   expect((await server.until('the suggestion', () => findPendingApproval(server))).kind).toBe('suggestion');
 
   Object.assign(docker.containers[0] ?? {}, { Status: 'running', ExitCode: 0, StartedAt: server.now() });
-  expect((await server.until('the end', () => findEndedIncident(server))).status).toBe('recovered');
+  expect((await server.until('the end', () => findEndedIncident(server))).status).toBe('looks_healthy');
   expect(docker.writes).toEqual([]);
 });
 
@@ -151,25 +151,4 @@ test('`apply --yes` shows a runbook, runs it and verifies it with the probes', a
   const { code, stdout, stderr } = await applying;
   expect(stderr).toMatch(/Rating.*\/reload/s);
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('recovered') });
-});
-
-test('a failing probe fails a Kubernetes plan, whose rollback asks because the pods crashed before', async () => {
-  const url = await serve((_request, response) => response.writeHead(503).end());
-  const server = await startTestServer({
-    config: (config) => ({
-      ...config,
-      workflow: { ...config.workflow, maxAttempts: 1 },
-      recovery: { ...config.recovery, checkIntervalSeconds: 60 },
-      probes: {
-        ...config.probes,
-        verify: [{ target: { kind: 'Deployment', name: 'cart' }, probes: [{ type: 'http', url }] }],
-      },
-    }),
-  });
-  await server.deliver(server.alertPayload());
-  const request = await server.until('the plan', () => findPendingApproval(server));
-  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
-  const question = await server.until('the question', () => findPendingApproval(server));
-  expect(question.confirmation?.message).toMatch(/^Roll back the change\? Not recovered: http probe/);
-  expect(await approve(server)).toBe('rolled_back');
 });

@@ -110,7 +110,7 @@ test('a stopped container gets a plan, which is approved, run and verified', asy
   expect(docker.writes).toEqual([]);
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   await pass(4);
-  expect(await findEndedIncident(server)).toMatchObject({ status: 'recovered' });
+  expect(await findEndedIncident(server)).toMatchObject({ status: 'looks_healthy' });
   expect(docker.writes).toEqual(['start db']);
   await expectExportToMatch(server);
 });

@@ -1,19 +1,19 @@
 // Measures with service probes.
-import type { Resource } from '../../../../contracts/common/resource.ts';
+
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
 import type { ProbeResult } from '../../../../contracts/probes/report.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { listConfiguredProbes } from '../../../probes/own-requests/address.ts';
 import { prepareProbes, runProbe } from '../../../probes/run-probe.ts';
 import { createProbeContext } from '../../../probes/run-probes.ts';
 import type { CheckContext } from '../context.ts';
+import { isKubeletPath } from './kubernetes/probe-paths.ts';
+import { coversProbe, probeLagSeconds } from './own-requests.ts';
 import type { Round } from './round.ts';
 import { recordState, type TargetReading, type TargetState } from './target-state.ts';
 
 /** A check must end well within the timeout of its workflow task. */
 const maxTimeoutSeconds = 30;
-
-/** A load balancer takes a moment to send requests to new pods. */
-const lagSeconds = 30;
 
 /** Runs the probes of a plan that has no other targets. */
 export async function readPlanProbes(round: Round): Promise<TargetReading | undefined> {
@@ -33,37 +33,47 @@ export async function readPlanProbes(round: Round): Promise<TargetReading | unde
     name: `the probes of ${target.name}`,
     resource: target,
     kind: 'check',
+    ...((await selectWorkProbes(verification.probes, round)).length > 0 && { isWork: true as const }),
   } as const;
   return { state, indicators: [recordState(round, definition, state)] };
 }
 
-/** Runs the probes that the `probes.verify` setting lists for a plan's target, and those that the plan adds. */
+/**
+ * Runs the probes that the `probes.verify` setting lists for a plan's target, and those that the plan adds, unless
+ * Mendgate's own requests cover them.
+ */
 export async function readConfiguredProbes(round: Round): Promise<Indicator[]> {
   // A probe shows only the present.
-  const probes = round.isReplayed ? [] : await listExtraProbes(round);
-  if (probes.length === 0) return [];
-  const { target: resource } = round.proposal.plan;
-  const definition = {
-    id: 'configured probes',
-    name: 'the configured probes',
-    resource,
-    kind: 'check',
-    isWork: true,
-    lagSeconds,
-  } as const;
-  return [recordState(round, definition, toProbeState(await runPlanProbes(probes, round), true))];
+  if (round.isReplayed) return [];
+  const { target: resource, verification } = round.proposal.plan;
+  const configured = await listConfiguredProbes(round.ports.settings, round.proposal);
+  const added = verification.type === 'probe' ? [] : (verification.probes ?? []);
+  const probes = [...configured, ...added].filter((probe) => !coversProbe(round, probe));
+  const work = await selectWorkProbes(probes, round);
+  const groups = [
+    { id: 'probes of work', name: 'the configured probes', isWork: true, probes: work },
+    {
+      id: 'health probes',
+      name: 'the configured health probes',
+      probes: probes.filter((item) => !work.includes(item)),
+    },
+  ] as const;
+  const read = async ({ probes: members, ...group }: (typeof groups)[number]) =>
+    recordState(
+      round,
+      { ...group, resource, kind: 'check', lagSeconds: probeLagSeconds },
+      toProbeState(await runPlanProbes(members, round), true),
+    );
+  return Promise.all(groups.filter((group) => group.probes.length > 0).map(read));
 }
 
-async function listExtraProbes({ ports, proposal: { tenant, cluster, plan } }: CheckContext): Promise<Probe[]> {
-  const { verify } = (await ports.settings.read(tenant, 'probes')).value;
-  const configured = verify
-    .filter((entry) => (entry.cluster ?? cluster) === cluster && matchesTarget(entry.target, plan.target))
-    .flatMap((entry) => entry.probes);
-  return plan.verification.type === 'probe' ? configured : [...configured, ...(plan.verification.probes ?? [])];
+/** Selects the probes that make a service work. A port, a name, a certificate or a container only shows that it could. */
+async function selectWorkProbes(probes: readonly Probe[], round: Round): Promise<Probe[]> {
+  const work: Probe[] = [];
+  for (const probe of probes)
+    if (probe.type === 'command' || ('url' in probe && !(await isKubeletPath(round, probe.url)))) work.push(probe);
+  return work;
 }
-
-const matchesTarget = (pattern: Resource, target: Resource): boolean =>
-  Object.entries(pattern).every(([field, value]) => target[field as keyof Resource] === value);
 
 /** Runs probes within the time limit of a check. */
 export async function runPlanProbes(

@@ -78,6 +78,7 @@ async function collectStoredItems(): Promise<Item[]> {
       cutoff: server.now(),
     }),
     createItem(schemas.scanUsage, keys.scanUsage('default', 'i'), { searches: 1, bytes: 1, costUsd: 0, maxBytes: 2 }),
+    createItem(schemas.sentRequests, keys.sentRequests('default', 't'), { sentAt: server.now(), batches: [] }),
     createItem(schemas.circuit, keys.circuit('default', 'c'), {
       target: 'cluster c',
       since: server.now(),

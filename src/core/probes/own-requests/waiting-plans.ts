@@ -1,0 +1,37 @@
+// Has requests sent while a plan waits for a user, so that its verification knows how the service failed before the fix.
+import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
+import type { RequestJob } from '../../../contracts/probes/own-requests.ts';
+import { isSuspended } from '../../platform/access/tenancy/tenants.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { indexes, keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { parseItem, schemas } from '../../platform/store/schemas.ts';
+import { type SweepShare, visitInTurn } from '../../platform/store/visit-in-turn.ts';
+import { maxBatchSeconds } from './send.ts';
+
+/** A plan that waits for longer has only the batch that is sent just before it runs. */
+const maxWaitSeconds = 3600;
+const sweepSeconds = 60;
+
+/**
+ * Queues the batches until the next sweep. Delayed jobs add nothing to the history of a workflow, and no function has
+ * to run between two batches.
+ */
+export async function queueOwnRequests(
+  { store, probeJobs }: Pick<Ports, 'store' | 'probeJobs'>,
+  share: SweepShare,
+): Promise<void> {
+  const { tenant, now } = share;
+  const queued = new Set<string>();
+  await visitInTurn(store, share, indexes.approvalRequests(tenant), async (item) => {
+    const { incident, proposal, openedAt } = parseItem(schemas.approvalRequest, item).value;
+    if (secondsBetween(openedAt, now) >= maxWaitSeconds) return;
+    const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
+    const address = stored?.value.status === 'waiting' ? stored.value.plan.address : undefined;
+    if (address === undefined || queued.has(address.url) || (await isSuspended(store, tenant))) return;
+    queued.add(address.url);
+    const job: RequestJob = { tenant, address, until: addSeconds(now, sweepSeconds) };
+    for (let delaySeconds = 0; delaySeconds < sweepSeconds; delaySeconds += maxBatchSeconds)
+      await probeJobs.send(JSON.stringify(job), { delaySeconds });
+  });
+}
