@@ -214,7 +214,7 @@ function parseRequest(line: string, status: number, path: string): NonNullable<L
 }
 
 /** Removes the query string and IDs: `/carts/4711/items?page=2` becomes `/carts/0/items`. */
-const normalizePath = (path: string): string =>
+export const normalizePath = (path: string): string =>
   (path.split('?')[0] ?? '').slice(0, 200).replace(/(?<=\/)(?=[^/]{0,80}\d)[^/]{1,80}/g, '0');
 
 /** A timestamp without a zone is read as UTC, the default in containers. */

@@ -4,7 +4,7 @@ import { type Instant, secondsBetween, toInstant, toMillis } from '../../../../.
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../../../src/contracts/remediation/plan.ts';
-import type { Verification } from '../../../../../src/contracts/remediation/verification.ts';
+import { isStillMeasured, type Verification } from '../../../../../src/contracts/remediation/verification.ts';
 import { concludeVerification } from '../../../../../src/core/execution/verification/conclude.ts';
 import type { LogPeriod } from '../../../../../src/core/platform/ports/cluster.ts';
 import {
@@ -293,7 +293,7 @@ export async function runToVerdict(getState: (seconds: number) => Partial<Shop>,
   for (let seconds = 10; seconds < 7200; ) {
     const verification = await check(toMoment(shop(getState(seconds)), seconds));
     const { verdict, reason, message, nextCheckAt = at(7200) } = verification;
-    if (verdict !== 'pending')
+    if (!isStillMeasured(verification))
       return { verdict, reason, message, seconds, ...concludeVerification(toPlan(fix), verification) };
     seconds = secondsBetween(ranAt, nextCheckAt);
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
-import { buildTarget, runToVerdict } from './fixtures.ts';
+import { buildTarget, runToVerdict, shop } from './fixtures.ts';
 
 /** Returns the entries of one second. */
 type Log = (second: number) => string[];
@@ -15,16 +15,128 @@ const every =
   (seconds: number, line: string, rest = silent): Log =>
   (second) => [...(second % seconds === 0 ? [line] : []), ...rest(second)];
 
-/** Verifies a fix of healthy pods by their log. `usual` is from before the incident, and `quote` is from the diagnosis. */
-async function verify({ usual = silent, before, after }: { usual?: Log; before: Log; after: Log }, quote?: string) {
+const join =
+  (...logs: Log[]): Log =>
+  (second) =>
+    logs.flatMap((log) => log(second));
+
+interface Logs {
+  /** From before the incident. */
+  usual?: Log;
+  before: Log;
+  after: Log;
+  /** A line that the plan quotes. */
+  quote?: string;
+  /** The path of the pods' readiness probe. */
+  probe?: string;
+}
+
+/** Verifies a fix of healthy pods by their log. */
+function measure({ usual = silent, before, after, quote, probe }: Logs) {
   const log: Log = (second) => {
     if (second < -600) return usual(second);
     return second < 0 ? before(second) : after(second);
   };
   const evidence = (quote ? [{ ref: { type: 'log', ...buildTarget() }, message: quote }] : []) as Plan['evidence'];
-  const { verdict, reason } = await runToVerdict(() => ({ log }), { before: { ready: 2, log }, plan: { evidence } });
-  return reason === undefined ? verdict : `${verdict}: ${reason}`;
+  const containers = [{ name: 'app', ...(probe && { readinessProbe: { httpGet: { path: probe, port: 80 } } }) }];
+  const pods = shop().pods.map((pod) => ({ ...pod, spec: { containers } }));
+  return runToVerdict(() => ({ log, pods }), { before: { ready: 2, log, pods }, plan: { evidence } });
 }
+
+const verify = async (logs: Logs) => (await measure(logs)).verdict;
+
+const nginx = (status: number, path = '/cart', agent = 'Mozilla/5.0', seconds = '0.020') =>
+  `10.0.0.7 - - [01/Mar/2026:08:00:00 +0000] "GET ${path} HTTP/1.1" ${status} 15 "-" "${agent}" ${seconds}`;
+const requests = (...args: Parameters<typeof nginx>): Log => every(1, nginx(...args));
+
+describe('the routes that failed', () => {
+  const balancer = (status: number, agent: string, path = '/') => every(1, nginx(status, path, agent));
+  const checkout = (status: number) => every(10, nginx(status, '/checkout'), join(...Array(5).fill(requests(200))));
+  const profile =
+    (status: number, toName: (second: number) => string): Log =>
+    (second) => [nginx(status, `/users/${toName(second + 9000)}/profile`)];
+  const toLetters = (number: number) => `${number}`.replace(/\d/g, (digit) => 'ghijklmnop'.charAt(Number(digit)));
+
+  test.each<[string, Logs]>([
+    ['are one request in 50', { before: checkout(500), after: checkout(200) }],
+    ['have IDs', { before: profile(502, String), after: profile(200, String) }],
+    ['have names', { before: profile(502, toLetters), after: profile(200, toLetters) }],
+    ['are the path that the kubelet probes too', { before: requests(502, '/'), after: requests(200, '/'), probe: '/' }],
+    [
+      'are not those that have always failed',
+      {
+        usual: every(10, nginx(500, '/legacy'), requests(200)),
+        before: every(10, nginx(500, '/legacy'), join(requests(502), requests(200, '/help'))),
+        after: every(10, nginx(500, '/legacy'), join(requests(200), requests(200, '/help'))),
+      },
+    ],
+  ])('confirm a recovery if they %s', async (_, logs) => {
+    expect(await verify(logs)).toBe('recovered');
+  });
+
+  test('still fail, however many other requests succeed', async () => {
+    // Another route has a stray failure, which must not make its successes count.
+    const before: Log = (second) => [...checkout(500)(second), ...(second === -20 ? [nginx(500)] : [])];
+    expect(await measure({ before, after: checkout(500) })).toMatchObject({
+      verdict: 'still_failing',
+      message: 'Still failing: 100 % of the logged requests to Deployment shop/cart for /checkout failed.',
+    });
+  });
+
+  test.each<[string, Logs]>([
+    ['a load balancer', { before: requests(502), after: balancer(200, 'ELB-HealthChecker/2.0') }],
+    ['an unknown client of the same path', { before: requests(502, '/'), after: balancer(200, 'GoogleHC/1.0') }],
+    [
+      'a check that failed too',
+      { before: join(requests(502), every(5, nginx(502, '/', 'GoogleHC/1.0'))), after: balancer(200, 'GoogleHC/1.0') },
+    ],
+    [
+      'the path that the kubelet probes',
+      {
+        before: every(3, nginx(502), balancer(502, 'Go-http-client/1.1', '/status')),
+        after: balancer(200, 'Go-http-client/1.1', '/status'),
+        probe: '/status',
+      },
+    ],
+    [
+      'Mendgate',
+      { before: every(3, nginx(502), balancer(502, 'mendgate-probe')), after: balancer(200, 'mendgate-probe') },
+    ],
+  ])('are not confirmed by %s while real requests hang', async (_, logs) => {
+    expect(await measure(logs)).toMatchObject({
+      verdict: 'unverified',
+      message: 'Not verified: Deployment shop/cart no longer logs the requests that it received before the fix.',
+    });
+  });
+
+  test('do not outweigh a route that starts to fail', async () => {
+    const [before, after] = [join(requests(502), requests(200, '/pay')), join(requests(200), requests(500, '/pay'))];
+    expect(await measure({ before, after })).toMatchObject({
+      verdict: 'worse',
+      message: expect.stringContaining('of the other logged requests'),
+    });
+  });
+
+  test('are not confirmed by rejections', async () => {
+    expect(await measure({ before: requests(502), after: requests(404) })).toMatchObject({
+      verdict: 'unverified',
+      message: expect.stringMatching(/shop\/cart answered all of its last \d+ requests with the status 404\.$/),
+    });
+  });
+});
+
+describe('a slow answer', () => {
+  const taking = (seconds: string, status = 200) => requests(status, '/cart', 'Mozilla/5.0', seconds);
+
+  test.each<[string, Logs, string]>([
+    ['is a symptom', { usual: taking('0.020'), before: taking('8.000'), after: taking('0.030') }, 'recovered'],
+    ['is no success', { usual: taking('0.020'), before: requests(502), after: taking('8.000') }, 'still_failing'],
+    ['can be usual', { usual: taking('6.000'), before: requests(502), after: taking('8.000') }, 'recovered'],
+    ['must be noticeable', { usual: taking('0.002'), before: requests(502), after: taking('0.400') }, 'recovered'],
+  ])('%s', async (_, logs, verdict) => {
+    expect(await verify(logs)).toBe(verdict);
+  });
+});
 
 describe('an error that the diagnosis quotes', () => {
   test.each([
@@ -41,26 +153,35 @@ describe('an error that the diagnosis quotes', () => {
     ],
   ])('is watched although it is a small part of the log, if it %s', async (_, line, quote) => {
     const before = every(20, line, work(3));
-    expect(await verify({ before, after: work(3) })).toBe('inconclusive: no_symptom');
-    expect(await verify({ before, after: before }, quote)).toBe('inconclusive: window');
-    expect(await verify({ before, after: work(3) }, quote)).toBe('recovered');
+    expect(await verify({ before, after: before })).toBe('looks_healthy');
+    expect(await verify({ before, after: before, quote })).toBe('still_failing');
+    expect(await verify({ before, after: work(3), quote })).toBe('looks_healthy');
   });
 });
 
-const refused = every(10, 'ERROR dial tcp 10.96.0.12:80: connect: connection refused');
+describe('an error that goes on', () => {
+  const line = 'ERROR cannot export spans';
+  const noise = join(every(1, line), every(1, line));
+  const [failing, serving] = [join(requests(502), noise), join(requests(200), noise)];
 
-test('a log that was cut must still cover the time that the error takes to return', async () => {
-  expect(await verify({ before: refused, after: work(250) })).toBe('inconclusive: unreadable');
-  expect(await verify({ before: refused, after: work(70) })).toBe('recovered');
-});
-
-test('an empty log is no evidence, and withholds a recovery if the workload used to log its work', async () => {
-  expect(await verify({ before: refused, after: silent })).toBe('inconclusive: no_symptom');
-  expect(await verify({ usual: work(1), before: refused, after: silent })).toBe('inconclusive: window');
+  test.each<[string, Logs, string]>([
+    ['is of unknown age', { before: noise, after: noise }, 'looks_healthy'],
+    ['is new', { usual: work(1), before: noise, after: noise }, 'still_failing'],
+    ['begins after the fix', { before: work(1), after: noise }, 'still_failing'],
+    ['is of unknown age, and requests recover', { before: failing, after: serving, quote: line }, 'recovered'],
+    ['is new, and requests recover', { usual: requests(200), before: failing, after: serving }, 'recovered'],
+    ['begins after the fix, and requests recover', { before: requests(502), after: serving }, 'recovered'],
+    [
+      'is new and what the plan is for, and requests recover',
+      { usual: requests(200), before: failing, after: serving, quote: line },
+      'still_failing',
+    ],
+  ])('and %s', async (_, logs, verdict) => {
+    expect(await verify(logs)).toBe(verdict);
+  });
 });
 
 describe('requests that clients gave up on', () => {
-  const nginx = (status: number) => `10.0.0.7 - - [01/Mar/2026:08:00:00 +0000] "GET /cart HTTP/1.1" ${status} 0`;
   const envoy = (status: number) =>
     `[2026-03-01T08:00:00.000Z] "GET /cart HTTP/1.1" ${status} ${status ? '- via_upstream' : 'DC downstream_remote_disconnect'} - "-" 0 0 2999`;
   const json = (status: number) => JSON.stringify({ method: 'GET', path: '/cart', response_code: status });
@@ -68,7 +189,7 @@ describe('requests that clients gave up on', () => {
   /** There are two requests a second. The given percentages of them are abandoned, at even intervals. */
   function verifyShares(
     { usual, before, after }: { usual?: number; before: number; after: number },
-    format = nginx,
+    format: (status: number) => string = nginx,
     status = 499,
   ) {
     const log =
@@ -83,16 +204,16 @@ describe('requests that clients gave up on', () => {
     ['Envoy', envoy, 0],
     ['Envoy in JSON', json, 0],
   ])('are a symptom in the log of %s', async (_, format, status) => {
-    expect(await verifyShares({ before: 70, after: 70 }, format, status)).toBe('no_effect');
+    expect(await verifyShares({ before: 70, after: 70 }, format, status)).toBe('still_failing');
     expect(await verifyShares({ before: 70, after: 0 }, format, status)).toBe('recovered');
   });
 
   test.each([
     ['are as frequent as before the incident', { usual: 20, before: 70, after: 25 }, 'recovered'],
     ['are a trickle, and no earlier log exists', { before: 70, after: 8 }, 'recovered'],
-    ['are few, but were absent before the incident', { usual: 0, before: 70, after: 8 }, 'inconclusive: window'],
-    ['begin after the fix', { before: 0, after: 40 }, 'inconclusive: window'],
-    ['go on, but may be usual', { before: 30, after: 30 }, 'inconclusive: window'],
+    ['are few, but were absent before the incident', { usual: 0, before: 70, after: 8 }, 'still_failing'],
+    ['begin after the fix', { before: 0, after: 40 }, 'worse'],
+    ['go on', { before: 30, after: 30 }, 'still_failing'],
   ])('that %s', async (_, percentages, verdict) => {
     expect(await verifyShares(percentages)).toBe(verdict);
   });
@@ -104,6 +225,6 @@ test('a forbidden log withholds a recovery only if the diagnosis could still rea
   };
   const verifyAfter = (observations: object[]) =>
     runToVerdict(() => ({ log }), { before: { log }, diagnosis: { findings: [], observations } as never });
-  expect(await verifyAfter([])).toMatchObject({ verdict: 'recovered' });
+  expect(await verifyAfter([])).toMatchObject({ verdict: 'looks_healthy' });
   expect(await verifyAfter([{ type: 'log', resource: buildTarget() }])).toMatchObject({ reason: 'unreadable' });
 });

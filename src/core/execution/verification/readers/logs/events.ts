@@ -3,10 +3,12 @@
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
+import type { Pod } from '../../../../../contracts/kubernetes/core.ts';
+import { findClient, findDuration } from '../../../../evidence/logs/access-fields.ts';
 import {
-  clientClosedStatus,
   isMonitoring,
   type LogEntry,
+  normalizePath,
   parseLogEntries,
   summarizeEntry,
 } from '../../../../evidence/logs/entries.ts';
@@ -18,25 +20,33 @@ import { slotSeconds } from '../../slots.ts';
 import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
 import { listReadyPods } from '../workloads.ts';
 
+/** A request in an access log. Its path has no query string or IDs. */
+export interface LoggedRequest {
+  status: number;
+  path: string;
+  client: string | undefined;
+  milliseconds: number | undefined;
+}
+
 /** One entry of a log. */
 export interface LogEvent {
   /** Undefined if the log has no timestamps. */
   at: number | undefined;
-  /** `rejected` is a 4xx status, and `abandoned` means that the client gave up. */
-  request?: 'served' | 'rejected' | 'abandoned' | 'failed';
+  request?: LoggedRequest;
   /** `template` is the message without its variable parts. */
   error?: { template: string; line: string; isWarning: boolean };
 }
 
 /** The entries of one period. */
-export interface LogPart extends Period {
+interface LogPart extends Period {
   events: LogEvent[];
 }
 
-/** A log, or why there is none. `readSeconds` is less than the period if the log was too long to read in full. */
-export type LogReading =
-  | ({ is: 'read'; readSeconds: number } & LogPart)
-  | { is: 'no_pods' | 'not_allowed' | 'failed'; reason: string };
+/** `readSeconds` is less than the period if the log was too long to read in full. */
+export type Log = LogPart & { readSeconds: number };
+
+/** A log, or why there is none. */
+export type LogReading = ({ is: 'read' } & Log) | { is: 'no_pods' | 'not_allowed' | 'failed'; reason: string };
 
 const maxPods = 2;
 const maxContainers = 3;
@@ -56,11 +66,14 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
 
   // The kubelet counts back from the moment of the request, which on a slow day is long after the round began.
   const present = round.elapsedSeconds + Math.max(0, secondsBetween(round.now, round.ports.clock.now()));
+  // It counts in whole seconds, and a failure from just before the fix took effect must not count against it.
+  const toSeconds = period.from === round.rollout.effectAt ? Math.floor : Math.ceil;
   const reads = await round.cluster.readLogs(queries, {
-    sinceSeconds: Math.ceil(present - period.from),
+    sinceSeconds: Math.max(1, toSeconds(present - period.from)),
     ...(period.to < round.elapsedSeconds && { untilSeconds: Math.floor(present - period.to) }),
   });
   const matchLine = createLineMatcher();
+  const probePaths = pods.flatMap(listProbePaths);
   const events: LogEvent[] = [];
   // If a check is late because the clock has stepped forward, the kubelet counts back to a time before the fix.
   const isLate = period.from >= 0 && period.to - period.from > round.observedSeconds + sampleSeconds;
@@ -77,7 +90,9 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
     for (const entry of parseLogEntries(text, round.now, ages).filter((item) => !isMonitoring(item))) {
       const at = ages && entry.at ? toElapsed(round, entry.at) : undefined;
       if (at !== undefined && at < earliest) continue;
-      events.push({ at, ...classify(entry, classifyEntry(entry, matchLogEntry(entry, matchLine))) });
+      const request = toRequest(entry);
+      if (request === undefined) events.push({ at, ...toError(entry, matchLine) });
+      else if (!isHealthCheck(request, probePaths)) events.push({ at, request });
     }
   }
   const readSeconds = Math.max(1, period.to - readFrom);
@@ -85,20 +100,34 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
   return { is: 'read', from, to: period.to, readSeconds, events };
 }
 
-function classify(entry: LogEntry, severity: ReturnType<typeof classifyEntry>): Omit<LogEvent, 'at'> {
-  const { request } = entry;
-  if (request !== undefined) {
-    if (severity !== undefined) return { request: 'failed' };
-    if (request.status === clientClosedStatus) return { request: 'abandoned' };
-    return { request: request.status < 400 ? 'served' : 'rejected' };
-  }
+function toRequest(entry: LogEntry): LoggedRequest | undefined {
+  if (entry.request === undefined) return undefined;
+  const { status, path } = entry.request;
+  // A connection that has switched protocols is logged when it closes.
+  return { status, path, client: findClient(entry), milliseconds: status < 200 ? undefined : findDuration(entry) };
+}
+
+function toError(entry: LogEntry, matchLine: ReturnType<typeof createLineMatcher>): Pick<LogEvent, 'error'> {
+  const severity = classifyEntry(entry, matchLogEntry(entry, matchLine));
   if (severity === undefined) return {};
   const line = normalizeLine(summarizeEntry(entry), 160);
   return { error: { template: toLogTemplate(entry), line, isWarning: severity === 'warning' } };
 }
 
-/** Divides a log into steps. A node's clock can differ from ours, so an entry outside the period counts at its edge. */
-export function splitLog(log: LogPart & { readSeconds: number }): LogPart[] {
+const listProbePaths = ({ spec }: Pod): string[] =>
+  spec.containers
+    .flatMap(({ readinessProbe, livenessProbe, startupProbe }) => [readinessProbe, livenessProbe, startupProbe])
+    .flatMap((probe) => (probe?.httpGet ? normalizePath(`/${probe.httpGet.path ?? ''}`.replace('//', '/')) : []));
+
+/**
+ * Whether a request says no more than the pod's readiness, or is measured as one of Mendgate's own. Users request `/`
+ * too, so that path counts if the log tells them from the kubelet.
+ */
+const isHealthCheck = ({ path, client }: LoggedRequest, probePaths: readonly string[]): boolean =>
+  /health|mendgate/i.test(client ?? '') || (probePaths.includes(path) && (path !== '/' || client === undefined));
+
+/** Divides a log into slots. A node's clock can differ from ours, so an entry outside the period counts at its edge. */
+export function splitLog(log: Log): LogPart[] {
   const { from, to, events, readSeconds } = log;
   if (events.length === 0 || events.some(({ at }) => at === undefined)) return [{ from, to, events }];
   const parts = splitPeriod({ from: Math.max(from, to - readSeconds), to }, slotSeconds).map(
@@ -106,19 +135,4 @@ export function splitLog(log: LogPart & { readSeconds: number }): LogPart[] {
   );
   for (const event of events) (parts.find((part) => (event.at ?? to) <= part.to) ?? parts.at(-1))?.events.push(event);
   return parts;
-}
-
-/** Counts the requests with one result, or all of them. */
-export const countRequests = (events: readonly LogEvent[], result?: LogEvent['request']): number =>
-  events.filter(({ request }) => request !== undefined && request === (result ?? request)).length;
-
-/** Counts the errors and warnings by template, most frequent first. */
-export function countErrors(events: readonly LogEvent[]) {
-  const groups = Map.groupBy(
-    events.flatMap(({ error }) => error ?? []),
-    ({ template }) => template,
-  );
-  return [...groups.values()]
-    .flatMap((errors) => (errors[0] ? { ...errors[0], count: errors.length } : []))
-    .sort((a, b) => b.count - a.count);
 }

@@ -1,0 +1,178 @@
+// Counts the requests in an access log. Only those to the routes that failed before a fix can confirm a recovery.
+import { quantile } from 'simple-statistics';
+import * as z from 'zod';
+import { formatCount, truncateText } from '../../../../../contracts/common/text.ts';
+import type { Measurement } from '../../../../../contracts/remediation/verification.ts';
+import { clientClosedStatus } from '../../../../evidence/logs/entries.ts';
+import type { Count } from '../../significance.ts';
+import { getUsualShare, measureRequests, minFailures } from '../../slots.ts';
+import { selectBefore, selectSince, sumTotals } from '../../timeline.ts';
+import type { Sample } from '../round.ts';
+import { type Log, type LogEvent, type LoggedRequest, splitLog } from './events.ts';
+
+/** A route is one kind of client and the first `depth` segments of a path. */
+const Routes = z.object({
+  depth: z.int(),
+  /** The route that failed most is first. */
+  keys: z.array(z.string()),
+  /** These failed long before the incident too, and are not counted. */
+  ignored: z.array(z.string()),
+});
+type Routes = z.infer<typeof Routes>;
+
+/** What a workload's requests are compared with after a fix. */
+export const RequestBaseline = z.object({
+  /** Absent if no route failed, so that all requests are counted together. */
+  failedRoutes: Routes.exactOptional(),
+  /** Names those routes, unless they had all requests. */
+  routesLabel: z.string().exactOptional(),
+  /** A slower answer is a failure. */
+  maxMilliseconds: z.number().exactOptional(),
+  /** The usual share of failures of each group. Absent if no earlier log has a request. */
+  usualShares: z.object({ failed: z.number(), other: z.number() }).exactOptional(),
+  /** Whether it rejected nearly all requests before the fix too. */
+  wasRejecting: z.boolean(),
+});
+export type RequestBaseline = z.infer<typeof RequestBaseline>;
+
+/** The requests to the routes that failed, or the rest. */
+export type RouteGroup = 'failed' | 'other';
+
+const limits = { routes: 20, depth: 6 };
+/** An answer is far slower than usual if it takes this many times as long as nearly all did, and users notice that. */
+const slow = { factor: 5, quantile: 0.95, minMilliseconds: 1000 };
+/** Some clients always leave early. Without an earlier log, up to this share of them is taken to be usual. */
+const defaultAbandonedShare = 0.05;
+/** Clients cause some 4xx responses. With more than this share, the workload rejects what it should serve. */
+const maxRejectedShare = 0.9;
+
+const listRequests = (events: readonly LogEvent[]): LoggedRequest[] => events.flatMap(({ request }) => request ?? []);
+const isAbandoned = ({ status }: LoggedRequest): boolean => status === clientClosedStatus;
+const isRejected = (request: LoggedRequest): boolean =>
+  request.status >= 400 && request.status < 500 && !isAbandoned(request);
+const isRejecting = (requests: readonly LoggedRequest[]): boolean =>
+  requests.filter(isRejected).length > maxRejectedShare * requests.length;
+const hasFailed = (request: LoggedRequest, maxMilliseconds = Infinity): boolean =>
+  request.status >= 500 || isAbandoned(request) || (request.milliseconds ?? 0) > maxMilliseconds;
+const toRoute = ({ client = '', path }: LoggedRequest, depth: number): string =>
+  `${client} ${path.split('/', depth + 1).join('/')}`;
+
+/** A request that was rejected shows neither that the workload fails nor that it works. */
+function count(requests: readonly LoggedRequest[], maxMilliseconds: number | undefined): Count {
+  const counted = requests.filter((request) => !isRejected(request));
+  return { total: counted.length, failed: counted.filter((request) => hasFailed(request, maxMilliseconds)).length };
+}
+
+function select(requests: readonly LoggedRequest[], routes: Routes | undefined, group: RouteGroup): LoggedRequest[] {
+  if (routes === undefined) return group === 'failed' ? [...requests] : [];
+  return requests.filter((request) => {
+    const route = toRoute(request, routes.depth);
+    return routes.keys.includes(route) ? group === 'failed' : group === 'other' && !routes.ignored.includes(route);
+  });
+}
+
+/** Compares the entries of an incident with those from well before it. */
+export function buildRequestBaseline(events: readonly LogEvent[], usualEvents: readonly LogEvent[]): RequestBaseline {
+  const [requests, usual] = [listRequests(events), listRequests(usualEvents)];
+  // Some answers during the incident may be slow by nature, so only the slowest says what is usual.
+  const usualMilliseconds = getDuration(usual, slow.quantile) ?? getDuration(requests, 1);
+  const maxMilliseconds =
+    usualMilliseconds === undefined ? undefined : Math.max(slow.minMilliseconds, slow.factor * usualMilliseconds);
+  const failedRoutes = findFailedRoutes(requests, usual, maxMilliseconds);
+  const getShare = (group: RouteGroup) => getUsualShare(count(select(usual, failedRoutes, group), maxMilliseconds));
+  const selected = select(requests, failedRoutes, 'failed');
+  return {
+    ...(failedRoutes && { failedRoutes }),
+    ...(failedRoutes && selected.length < requests.length && { routesLabel: formatRoutes(failedRoutes) }),
+    ...(maxMilliseconds && { maxMilliseconds }),
+    ...(usual.length > 0 && { usualShares: { failed: getShare('failed'), other: getShare('other') } }),
+    wasRejecting: isRejecting(selected),
+  };
+}
+
+function getDuration(requests: readonly LoggedRequest[], share: number): number | undefined {
+  const durations = requests.flatMap(({ status, milliseconds }) => (status < 400 ? (milliseconds ?? []) : []));
+  return durations.length > 0 ? quantile(durations, share) : undefined;
+}
+
+/** Finds the routes that show the fault. One that fails much less often, or that always fails, would hide its end. */
+function findFailedRoutes(
+  requests: readonly LoggedRequest[],
+  usual: readonly LoggedRequest[],
+  maxMilliseconds: number | undefined,
+): Routes | undefined {
+  const depth = chooseDepth(requests.filter((request) => hasFailed(request, maxMilliseconds)));
+  const countRoutes = (items: readonly LoggedRequest[]) =>
+    [...Map.groupBy(items, (item) => toRoute(item, depth))].map(([key, own]) => ({
+      key,
+      ...count(own, maxMilliseconds),
+    }));
+  const ignored = countRoutes(usual).flatMap((route) =>
+    route.failed >= minFailures && getUsualShare(route) === 0 ? route.key : [],
+  );
+  const routes = countRoutes(requests)
+    .filter(({ key, failed }) => failed > 0 && !ignored.includes(key))
+    .map(({ key, failed, total }) => ({ key, failed, share: failed / total }))
+    .sort((a, b) => b.failed * b.share - a.failed * a.share);
+  const [main] = routes;
+  if (main === undefined) return undefined;
+  const keys = routes.flatMap(({ key, share }) => (share >= main.share / 2 ? key : []));
+  return { depth, keys: keys.slice(0, limits.routes), ignored: ignored.slice(0, limits.routes) };
+}
+
+/** A name in a path makes each request unique, so paths are shortened until they repeat. */
+function chooseDepth(failures: readonly LoggedRequest[]): number {
+  const maxRoutes = Math.min(limits.routes, Math.max(1, failures.length / 2));
+  let depth = limits.depth;
+  while (depth > 0 && new Set(failures.map((request) => toRoute(request, depth))).size > maxRoutes) depth--;
+  return depth;
+}
+
+function formatRoutes({ keys }: Routes): string {
+  const paths = [...new Set(keys.map((key) => key.slice(key.indexOf(' ') + 1).replace(/\/0(?=\/|$)/g, '/*')))];
+  const main = truncateText(paths[0] || '/', 80);
+  return paths.length > 1 ? `${main} and ${formatCount(paths.length - 1, 'other path')}` : main;
+}
+
+/**
+ * Continues the measurements of one group of routes with a log.
+ *
+ * @param label - Names the workload if the group must go on serving requests after the fix.
+ */
+export function measureLoggedRequests(
+  log: Log,
+  earlier: readonly Measurement[],
+  { failedRoutes, maxMilliseconds, usualShares, wasRejecting }: RequestBaseline,
+  group: RouteGroup,
+  label?: string,
+): Measurement[] {
+  const { from, to } = log;
+  const selectOwn = (events: readonly LogEvent[]) => select(listRequests(events), failedRoutes, group);
+  const requests = selectOwn(log.events);
+  if (label && from >= 0 && !wasRejecting && requests.length >= minFailures && isRejecting(requests))
+    return [{ from, to, ...describeRejection(requests, label) }];
+
+  // A health check that failed too must not stand in for requests that now hang, so the main route must answer first.
+  const isMain = (request: LoggedRequest) => toRoute(request, failedRoutes?.depth ?? 0) === failedRoutes?.keys[0];
+  const hasAnswered = requests.some(isMain) || sumTotals(selectSince(selectBefore(earlier, from), 0)) > 0;
+  const isWaiting = group === 'failed' && failedRoutes !== undefined && from >= 0 && !hasAnswered;
+  const counts = splitLog(log).map(({ events, ...slot }) => {
+    const counted = count(selectOwn(events), maxMilliseconds);
+    return { ...slot, ...(isWaiting && counted.failed === 0 ? { total: 0, failed: 0 } : counted) };
+  });
+  const abandonedShare = requests.filter(isAbandoned).length / Math.max(1, requests.length);
+  return measureRequests(earlier, counts, {
+    usualShare: usualShares?.[group] ?? Math.min(defaultAbandonedShare, abandonedShare),
+    silence: label
+      ? { is: 'unknown', message: `${label} no longer logs the requests that it received before the fix` }
+      : undefined,
+  });
+}
+
+function describeRejection(requests: readonly LoggedRequest[], label: string): Sample {
+  const rejected = requests.filter(isRejected);
+  const statuses = [...new Set(rejected.map(({ status }) => status))].slice(0, 3).join(' or ');
+  const part = rejected.length === requests.length ? 'all' : rejected.length;
+  const message = `${label} answered ${part} of its last ${requests.length} requests with the status ${statuses}`;
+  return { is: 'unknown', message };
+}
