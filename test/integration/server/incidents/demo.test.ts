@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { expect, test } from 'vitest';
+import { recordedLlm } from '../../../../src/adapters/demo/model/index.ts';
 import { formatIncident, formatWholeIncident } from '../../../../src/cli/output/incident.ts';
 import { formatRequest } from '../../../../src/cli/output/plan.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
@@ -8,7 +9,7 @@ import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
-import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
+import { getStatusName, isSettled, type StatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
@@ -30,28 +31,61 @@ async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
   const request = await server.until('an approval request', () => findPendingApproval(server));
   await server.until('the incident to end', async () => {
     const next = await findPendingApproval(server);
+    if (scenario === 'input' && next?.code === request.code && next.planHash === request.planHash) {
+      const body = { action: 'workload.set-env', planHash: next.planHash, inputs: { value: 'eu' } };
+      await server.send('POST', `/api/v1/approvals/${next.code}/alternative`, { as: 'ada', body });
+      return undefined;
+    }
     if (next) await expectOneScreen(server, next);
     // A high-risk plan needs two approvals.
     const as = next?.approvals.length ? 'owner' : 'ada';
-    if (next) await server.decide(next, { as, body: { verdict: 'approved', planHash: next.planHash } });
+    if (next) await server.decide(next, { as, body: { verdict: 'approved', planHash: next.planHash, confirm: true } });
     await server.monitor.evaluate();
-    return (await server.incidents()).find(
-      ({ id, status }) => id === request.incident && ['recovered', 'escalated'].includes(status),
-    );
+    return (await server.incidents()).find(({ id, status }) => id === request.incident && isSettled(status));
   });
   const { body } = await server.send('GET', `/api/v1/incidents/${request.incident}`, { as: 'ada' });
-  const { remediations, alerts } = IncidentDetails.parse(body);
-  return { outcome: remediations.at(-1)?.outcome, isFiring: alerts.some(({ resolvedAt }) => resolvedAt === undefined) };
+  const { incident, remediations, alerts, verifications = {} } = IncidentDetails.parse(body);
+  const { outcome, proposal = '' } = remediations.at(-1) ?? {};
+  return {
+    status: getStatusName(incident),
+    outcome,
+    verification: verifications[proposal],
+    isFiring: alerts.some(({ resolvedAt }) => resolvedAt === undefined),
+  };
 }
 
-const recovered = { outcome: 'recovered', isFiring: false };
+/** Only an outage in which requests fail can be confirmed as recovered. In the others, the old pods go on serving. */
+const endings: Record<DemoScenario, StatusName> = {
+  feed: 'recovered',
+  config: 'looks_healthy',
+  memory: 'recovered',
+  image: 'looks_healthy',
+  variable: 'looks_healthy',
+  input: 'recovered',
+  probe: 'looks_healthy',
+  revision: 'looks_healthy',
+  command: 'looks_healthy',
+  // The requests recover, but the high demand remains.
+  traffic: 'mitigated',
+  leak: 'escalated',
+};
 
-test.for(DemoScenario.exclude(['feed', 'config', 'leak', 'input', 'traffic']).options)(
-  'the %s outage is fixed and its alerts resolve',
-  async (scenario) => {
-    expect(await runOutage(await startTestServer(), scenario)).toEqual(recovered);
-  },
-);
+test.for(DemoScenario.options)('the %s outage ends as the table says', async (scenario) => {
+  const server = await startTestServer({
+    config: (config) => ({ ...config, recovery: { ...config.recovery, stabilityWindowSeconds: 30 } }),
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: withRedactionKey(ports.clusters, ports.secrets),
+      ...(scenario === 'feed' && { llm: recordedLlm }),
+    }),
+  });
+  await server.ports.secretWriter.put(redactionSecretName, 'key');
+  const { status, isFiring, verification } = await runOutage(server, scenario);
+  expect({ status, isFiring }).toEqual({ status: endings[scenario], isFiring: scenario === 'leak' });
+  if (scenario === 'leak') return;
+  expect(verification?.verdict).toBe(status === 'looks_healthy' ? 'looks_healthy' : 'recovered');
+  expect(verification?.elapsedSeconds).toBeLessThanOrEqual(50);
+});
 
 test.for([
   ['memory', 'cart is down (0 of 2 pods ready)', 'limit 64Mi', 'raise the memory limit of cart'],
@@ -84,7 +118,10 @@ test('only the harmful one of five changes is reverted, also when the outage is 
   await server.ports.secretWriter.put(redactionSecretName, 'key');
   for (const round of [1, 2]) {
     const before = server.demo.calls().length;
-    expect(await runOutage(server, 'config'), `round ${round}`).toEqual(recovered);
+    expect(await runOutage(server, 'config'), `round ${round}`).toMatchObject({
+      status: 'looks_healthy',
+      isFiring: false,
+    });
     const applied = server.demo
       .calls()
       .slice(before)
@@ -101,7 +138,7 @@ test('only the harmful one of five changes is reverted, also when the outage is 
   );
   // The other scenarios now have a change history too.
   for (const scenario of ['image', 'memory', 'image'] as const)
-    expect(await runOutage(server, scenario), scenario).toEqual(recovered);
+    expect(await runOutage(server, scenario), scenario).toMatchObject({ status: endings[scenario], isFiring: false });
   const { body } = await server.send('GET', '/api/v1/changes?cluster=demo', { as: 'ada' });
   expect(ChangeList.parse(body).gaps.filter(({ kind }) => kind !== undefined)).toEqual([]);
 });
@@ -152,7 +189,7 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
 });
 
 test('the fix for the leak is rolled back and its alerts keep firing', async () => {
-  expect(await runOutage(await startTestServer(), 'leak')).toEqual({ outcome: 'rolled_back', isFiring: true });
+  expect(await runOutage(await startTestServer(), 'leak')).toMatchObject({ outcome: 'rolled_back', isFiring: true });
 });
 
 test('a repeated leak is escalated without the limits that have failed', async () => {
