@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
+import { scenarios } from '../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../src/contracts/deployment/clusters.ts';
 import type { IncidentOverview } from '../../../src/contracts/incidents/overview.ts';
@@ -184,7 +185,10 @@ test.for([
 });
 
 test('the page of an incident that looks healthy says once what is missing', { timeout: 600_000 }, async () => {
-  const server = await startTestServer({ scenario: 'demo-command' });
+  // Without the callers of `cart`, no request shows its outage.
+  const scenario = scenarios['demo-memory'];
+  const workloads = scenario.workloads.filter(({ name }) => name === 'cart');
+  const server = await startTestServer({ scenario: { ...scenario, workloads } });
   await server.deliver(server.alertPayload());
   await decide(server, 'approved');
   const { id } = await server.until('the end', () => findEndedIncident(server));

@@ -52,7 +52,7 @@ const ways: Record<IncidentStatus | Exclude<RemediationOutcome, 'read'> | Exclud
     plan_approval: fixed,
     running: fixed,
     recovered: fixed,
-    looks_healthy: fixed,
+    looks_healthy: { scenario: 'demo-command' },
     closed: fixedExternally,
     withdrawn: { symptom: 'hidden' },
     escalated: { paging: { wrapPorts: failTriage } },

@@ -12,6 +12,7 @@ import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../../src/core/learning/memory.ts';
 import { buildWebhookHeaders } from '../../../src/core/platform/access/auth/webhooks.ts';
@@ -379,7 +380,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const isFiring = !(config.fixedExternally && resolvesAt !== undefined && now >= resolvesAt);
     // Without `alertResolveSeconds`, the operator has chosen that a verification need not wait for the alert.
     const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
-    if (isFiring && (incident?.status === 'closed' || (incident?.status === 'recovered' && !mayRecover)))
+    if (isFiring && (incident?.status === 'closed' || (isHealthyAgain(incident?.status) && !mayRecover)))
       violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
     if (relapses && incident?.status === 'escalated') {
       demo.seed(scenario);
@@ -448,7 +449,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     }
     await drain(random.pick(options));
     await checkNow();
-    if (disturbances && incident?.status !== 'recovered' && (await getCurrentIncident())?.status === 'recovered')
+    if (disturbances && !isHealthyAgain(incident?.status) && isHealthyAgain((await getCurrentIncident())?.status))
       disturbances.checkRecovery(defaultConfig.recovery.stabilityWindowSeconds);
     if (random.chance(0.3)) now = addSeconds(now, random.next() * 2);
   }
