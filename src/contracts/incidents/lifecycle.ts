@@ -7,7 +7,7 @@ import type { Episode } from '../learning/episode.ts';
 import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
 import { isHealthyAgain } from '../remediation/remediation.ts';
 import { isSuggested } from '../remediation/step.ts';
-import { type Assessment } from '../remediation/verification.ts';
+import type { Assessment } from '../remediation/verification.ts';
 
 /** The stored status of an incident. `getStatusName` returns the one that users see. */
 export const IncidentStatus = z.enum([

@@ -9,9 +9,9 @@ import type {
   Decision,
   OperationRecord,
   Proposal,
+  Recovery,
   Remediation,
 } from '../../contracts/remediation/remediation.ts';
-import { type Recovery } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
   getFailureMode,
