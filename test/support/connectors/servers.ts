@@ -297,6 +297,17 @@ function launchPrometheus({ port, directory }: Pick<Server, 'port' | 'directory'
   return launch(findProgram('prometheus', 'prometheus'), args, { port, directory, ready: 'Server is ready' });
 }
 
+/** Starts a Prometheus that holds the samples of an OpenMetrics text, and scrapes nothing. */
+export async function startBackfilledPrometheus(openMetrics: string): Promise<Server> {
+  const { port, directory } = await allocate();
+  writeFileSync(join(directory, 'samples'), openMetrics);
+  writeFileSync(join(directory, 'prometheus.yml'), '{}');
+  const backfill = 'tsdb create-blocks-from openmetrics samples tsdb'.split(' ');
+  await run(findProgram('promtool', 'prometheus'), backfill, { cwd: directory });
+  const args = ['--config.file=prometheus.yml', `--web.listen-address=${host}:${port}`, '--storage.tsdb.path=tsdb'];
+  return launch(findProgram('prometheus', 'prometheus'), args, { port, directory, ready: 'Server is ready' });
+}
+
 /** Installs the npm package `prometheus-mcp`, and returns its script. */
 export function ensurePrometheusMcp(): string {
   const prefix = join(cacheHome, 'mendgate-prometheus-mcp', mcpVersion);

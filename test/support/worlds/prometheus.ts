@@ -2,6 +2,7 @@
 
 import type { MetricSeries, SignalItem } from '../../../src/contracts/diagnosis/signals.ts';
 import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
+import { createRequestCounter } from '../builders/request-counter.ts';
 import {
   assertAnswers,
   getMetricsEnd,
@@ -11,7 +12,7 @@ import {
   toEpochSeconds,
   toWorldTime,
 } from './sources.ts';
-import { listRequests, type Service, services } from './truth.ts';
+import { countRequests, listRequests, type Service, services } from './truth.ts';
 
 /** A rate needs two samples, so a shorter period than this has none. */
 export const scrapeSeconds = 15;
@@ -25,7 +26,7 @@ function count(scene: Scene, service: Service, end: number, seconds: number) {
   const requests = listRequests(world, service, span).filter(({ at }) => !isLost(world, at));
   if (span.to - span.from < scrapeSeconds || requests.length === 0) return undefined;
   const failed = requests.filter(({ hasFailed }) => hasFailed).length;
-  return { workload: service, requests: requests.length, failedRequests: reportFailures(scene, failed) };
+  return { requests: requests.length, failedRequests: reportFailures(scene, failed) };
 }
 
 function listSeries(scene: Scene, service: Service, end: number): MetricSeries[] {
@@ -55,8 +56,16 @@ export const createPrometheus = (scene: Scene): EvidenceClient => ({
     assertAnswers(scene, 'metrics');
     return services.flatMap((service) => listSeries(scene, service, toWorldTime(at))) as SignalItem<typeof signal>[];
   },
-  async countRequests({ at, seconds }) {
+  async countRequests(query) {
     assertAnswers(scene, 'metrics');
-    return services.flatMap((service) => count(scene, service, toWorldTime(at), seconds) ?? []);
+    return createRequestCounter((from, to, workload) => {
+      const service = services.find((name) => name === workload);
+      const span = { from: from - toEpochSeconds(0), to: to - toEpochSeconds(0) };
+      const hasSamples =
+        span.to <= getMetricsEnd(scene) && !isLost(scene.world, span.from) && !isLost(scene.world, span.to);
+      if (service === undefined || !hasSamples) return undefined;
+      const { total, failed } = countRequests(scene.world, service, span);
+      return { total, failed: reportFailures(scene, failed) };
+    })(query);
   },
 });

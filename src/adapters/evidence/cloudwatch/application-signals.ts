@@ -51,8 +51,7 @@ async function measure(
     found.set(key, { ...earlier, [search.name]: values });
   }
   // Missing faults would read as success.
-  const all = [...found.values()];
-  return session.warnings.size === 0 ? all : all.filter(({ faults }) => faults.length > 0);
+  return [...found.values()].filter(({ faults }) => faults.length > 0);
 }
 
 /** Reads the request rate, success rate and latency of each service for two hours. */

@@ -10,6 +10,8 @@ export interface PrometheusEndpoint {
   /** Returns a bearer token or `user:password`. Called for every read, because service account tokens rotate hourly. */
   token?: (() => Promise<string>) | undefined;
   headers?: Record<string, string>;
+  /** Label matchers that are added to each selector of each query. */
+  matcher?: string | undefined;
 }
 
 /** Sends a GET request to a path below `/api/v1`. It resolves for any HTTP status. */
@@ -34,7 +36,9 @@ export function openApi(
       );
     callsLeft -= 1;
     token ??= endpoint.token?.();
-    const address = `${endpoint.url.replace(/\/+$/, '')}/api/v1/${path}?${new URLSearchParams(parameters)}`;
+    const query = parameters.query && (await applyMatcher(parameters.query, endpoint.matcher));
+    const search = new URLSearchParams({ ...parameters, ...(query && { query }) });
+    const address = `${endpoint.url.replace(/\/+$/, '')}/api/v1/${path}?${search}`;
     const headers = { ...endpoint.headers, ...(token && { authorization: toAuthorization((await token).trim()) }) };
     const { status, text } = await fetchText(fetch, address, { maxBytes: bytesLeft, timeoutMs, headers });
     if (text === undefined) {
@@ -49,6 +53,10 @@ export function openApi(
     return { status, text };
   };
 }
+
+/** Adds a source's matcher to a query. The parser is large, so it is loaded only for a source that has one. */
+export const applyMatcher = async (query: string, matcher: string | undefined): Promise<string> =>
+  matcher === undefined ? query : (await import('./limit-selectors.ts')).addMatchers(query, matcher);
 
 /** A bearer token cannot contain a colon (RFC 6750, section 2.1). */
 const toAuthorization = (credential: string): string =>

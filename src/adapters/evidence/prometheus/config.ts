@@ -1,12 +1,19 @@
 import * as z from 'zod';
 
 const baseUrl = z.url({ protocol: /^https?$/ }).regex(/^[^@?#]+$/, 'must not contain credentials or a query');
+const labelMatcher = /[a-zA-Z_]\w* *(?:=~?|![=~]) *"(?:[^"\\\n]|\\.)*"/.source;
 
 /** The options of a Prometheus source. */
 export const PrometheusConfig = z.strictObject({
   type: z.literal('prometheus'),
   url: baseUrl.describe('Base URL, without /api/v1'),
   uiUrl: baseUrl.optional().describe('Base URL of the web UI for links, if browsers cannot reach the URL'),
+  matcher: z
+    .string()
+    .max(500)
+    .regex(new RegExp(`^${labelMatcher}(?:, *${labelMatcher})*$`), 'must be label matchers, such as cluster="prod"')
+    .optional()
+    .describe('Label matchers for every query, such as cluster="prod". Required if the server has several clusters'),
   tenantId: z
     .string()
     .regex(/^[\w!.*'()|-]{1,500}$/, 'must be a tenant ID, or several separated by |')

@@ -13,8 +13,15 @@ const closedString = /^(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)$/;
  * @throws MendgateError `InvalidInput` if the query cannot be limited, or `Forbidden` if there is no namespace.
  * @see prometheus-community/prom-label-proxy, which enforces a label in the same way.
  */
-export function limitSelectors(query: string, namespaces: readonly string[]): string {
-  const matchers = buildMatchers(namespaces);
+export const limitSelectors = (query: string, namespaces: readonly string[]): string =>
+  addMatchers(query, buildMatchers(namespaces));
+
+/**
+ * Adds label matchers, such as `cluster="prod"`, to each selector of a PromQL query.
+ *
+ * @throws MendgateError `InvalidInput` if the query could read series that they do not match.
+ */
+export function addMatchers(query: string, matchers: string): string {
   let limited = query;
   // The last selector is changed first, so that the positions of the others stay valid.
   for (const selector of listSelectors(query).toReversed()) {
@@ -45,7 +52,7 @@ function listSelectors(query: string): SyntaxNode[] {
       if (problem !== undefined)
         throw new MendgateError(
           'InvalidInput',
-          `the query cannot be limited to the project, because it has ${problem} at character ${node.from + 1}`,
+          `the query cannot be limited to the series that may be read, because it has ${problem} at character ${node.from + 1}`,
           'Correct or remove that part of the query.',
         );
       if (node.name === 'VectorSelector') selectors.push(node);

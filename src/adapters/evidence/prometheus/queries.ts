@@ -1,3 +1,4 @@
+import { clusterLabels } from './clusters.ts';
 import type { SeriesLabels } from './response.ts';
 
 /** A PromQL query for one metric. `$namespace` is replaced with a regular expression. */
@@ -9,19 +10,22 @@ export interface MetricQuery {
   labels?: Readonly<Record<string, string>>;
 }
 
-const rate = '[5m]';
+/** The range of the rates in a diagnosis. */
+export const rate = '[5m]';
 /** Excludes the pause container and the pod-level cgroup, which cAdvisor also reports. */
 const containers = 'container!="",container!="POD",namespace=~"$namespace"';
 
 /**
- * Aggregates pods by workload by removing the generated suffix (template hash and random string, or ordinal) from pod
- * names. This keeps results small and requires no additional exporter.
+ * Adds the label `workload` by removing the generated suffix (template hash and random string, or ordinal) from pod
+ * names. This requires no additional exporter.
  */
-const byWorkload = (aggregation: 'max' | 'sum', query: string, extraLabels = ''): string => {
+export function addWorkloadLabel(query: string): string {
   const withoutSuffix = `label_replace(${query}, "workload", "$1", "pod", "(.+)-(?:[a-z0-9]{5}|[0-9]{1,4})")`;
-  const withoutHash = `label_replace(${withoutSuffix}, "workload", "$1", "workload", "(.+)-[bcdfghjklmnpqrstvwxz2456789]{6,10}")`;
-  return `${aggregation} by (${extraLabels}namespace, workload) (${withoutHash})`;
-};
+  return `label_replace(${withoutSuffix}, "workload", "$1", "workload", "(.+)-[bcdfghjklmnpqrstvwxz2456789]{6,10}")`;
+}
+/** Aggregates pods by workload, which keeps results small. */
+export const byWorkload = (aggregation: 'max' | 'sum', query: string, extraLabels = ''): string =>
+  `${aggregation} by (${extraLabels}namespace, workload) (${addWorkloadLabel(query)})`;
 const byPod = (query: string): string => `sum by (namespace, pod) (${query})`;
 /** Node exporter labels a host by address. Its hostname is used as the node name. */
 const byNode = (query: string): string =>
@@ -44,7 +48,8 @@ const networkErrorCounters = [
   'transmit_packets_dropped',
 ];
 
-const resourceQueries: readonly MetricQuery[] = [
+/** Queries for resource metrics. A metric that is not exported returns no series. */
+export const resourceQueries: readonly MetricQuery[] = [
   {
     name: 'cpu_cores',
     query: byWorkload('max', byPod(`rate(container_cpu_usage_seconds_total{${containers}}${rate})`)),
@@ -128,76 +133,8 @@ const resourceQueries: readonly MetricQuery[] = [
   },
 ];
 
-/** The request duration histogram of a service mesh or instrumentation library. */
-interface RequestMetric {
-  /** Without `_bucket` and `_count`. */
-  duration: string;
-  milliseconds: boolean;
-  selector: string;
-  errorSelector: string;
-  owner: SeriesLabels;
-  /** The metric is labeled by pod instead of by workload. */
-  perPod?: true;
-}
-const podScoped = { owner: workloadLabels, perPod: true, selector: 'namespace=~"$namespace"' } as const;
-const requestMetrics: readonly RequestMetric[] = [
-  {
-    duration: 'istio_request_duration_milliseconds',
-    milliseconds: true,
-    selector: 'reporter="destination",destination_workload_namespace=~"$namespace"',
-    errorSelector: 'response_code=~"5..|0"',
-    owner: { namespace: 'destination_workload_namespace', workload: 'destination_workload' },
-  },
-  {
-    duration: 'http_server_request_duration_seconds',
-    milliseconds: false,
-    errorSelector: 'http_response_status_code=~"5.."',
-    ...podScoped,
-  },
-  {
-    duration: 'http_server_duration_milliseconds',
-    milliseconds: true,
-    errorSelector: 'http_status_code=~"5.."',
-    ...podScoped,
-  },
-  { duration: 'http_request_duration_seconds', milliseconds: false, errorSelector: 'code=~"5.."', ...podScoped },
-];
-
-/** Below this rate, a single slow or failed request distorts the result. */
-const minRequestsPerSecond = 0.05;
-
-function buildRequestQueries(
-  { duration, milliseconds, selector, errorSelector, owner, perPod }: RequestMetric,
-  range: string,
-): MetricQuery[] {
-  const by = perPod ? 'namespace, pod' : Object.values(owner).join(', ');
-  const aggregate = (query: string, extraLabels = '') => (perPod ? byWorkload('sum', query, extraLabels) : query);
-  const count = (extraSelector = '') =>
-    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${range}))`);
-  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${range}))`, 'le, ');
-  const trafficFilter = `and ${count()} > ${minRequestsPerSecond}`;
-  return [
-    {
-      name: 'request_latency_p90_milliseconds',
-      query: `${milliseconds ? 1 : 1000} * histogram_quantile(0.9, ${buckets}) ${trafficFilter}`,
-      owner,
-    },
-    { name: 'requests_per_second', query: count(), owner },
-    {
-      name: 'request_success_percent',
-      // The error series is absent when no request has failed, so it defaults to zero.
-      query: `100 * (1 - (${count(`,${errorSelector}`)} or 0 * ${count()}) / ${count()}) ${trafficFilter}`,
-      owner,
-    },
-  ];
-}
-
-/** Lists for each histogram the queries for the latency, rate and success of requests, over a range such as `[30s]`. */
-export const listRequestQueries = (range: string): MetricQuery[][] =>
-  requestMetrics.map((metric) => buildRequestQueries(metric, range));
-
-/** Queries for request and resource metrics. A metric that is not exported returns no series. */
-export const metricQueries: readonly MetricQuery[] = [...listRequestQueries(rate).flat(), ...resourceQueries];
+/** Returns one series for each cluster that has containers in the namespace. */
+export const clustersQuery = `topk by (${clusterLabels.join(',')}) (1, container_memory_working_set_bytes{${containers}})`;
 
 /** Queries for call rates from service meshes and trace collectors. Each returns one series per caller and callee. */
 export const callQueries: readonly { query: string; from: string; to: string; namespace?: string }[] = [

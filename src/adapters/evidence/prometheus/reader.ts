@@ -6,7 +6,7 @@ import type {
   SignalBudget,
 } from '../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../source.ts';
-import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
+import { applyMatcher, openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
 import type { PrometheusConfig } from './config.ts';
 import { parsePrometheusResponse } from './response.ts';
 import { createPrometheusSignals } from './signals.ts';
@@ -16,10 +16,11 @@ const maxSeries = 1000;
 
 /** Opens a Prometheus source for one call. */
 export function openPrometheus(config: PrometheusConfig, context: SourceContext): Partial<EvidenceReader> {
-  const { url, tenantId, tenantHeader = 'X-Scope-OrgID', sigv4Region } = config;
+  const { url, matcher, tenantId, tenantHeader = 'X-Scope-OrgID', sigv4Region } = config;
   const fetch = sigv4Region === undefined ? context.fetch : context.signFetch('aps', sigv4Region);
   const endpoint: PrometheusEndpoint = {
     url,
+    matcher,
     token: sigv4Region === undefined ? context.readCredential : undefined,
     headers: tenantId === undefined ? {} : { [tenantHeader]: tenantId },
   };
@@ -32,7 +33,8 @@ export function openPrometheus(config: PrometheusConfig, context: SourceContext)
     async queryMetrics(request) {
       const query = await applyAllowedNamespaces(request);
       const result = await queryRange(open(query.budget), query);
-      return { ...result, ...(uiUrl !== undefined && { link: buildLink(uiUrl, query) }) };
+      if (uiUrl === undefined) return result;
+      return { ...result, link: buildLink(uiUrl, { ...query, query: await applyMatcher(query.query, matcher) }) };
     },
     findAlertRule: async ({ alert, budget }) => (await import('./rules.ts')).findAlertRule(open(budget), alert),
   };

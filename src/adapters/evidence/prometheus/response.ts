@@ -81,3 +81,14 @@ export function parsePrometheusResponse(response: ApiResponse) {
   const hasInfinity = body.data.result.some(({ values }) => values?.some(([, text]) => text.endsWith('Inf')));
   return { series, hasInfinity, warning: warning && toExcerpt(warning) };
 }
+
+/**
+ * Parses the response to a query whose missing series would look like an absence of failures.
+ *
+ * @throws MendgateError as `parsePrometheusResponse` does, and `Unavailable` if the response is partial.
+ */
+export function parseCompleteResponse(response: ApiResponse): PrometheusSeries[] {
+  const { series, warning } = parsePrometheusResponse(response);
+  if (warning === undefined) return series;
+  throw new MendgateError('Unavailable', `the result is incomplete: ${warning}`, 'Check the Prometheus logs.');
+}

@@ -2,14 +2,12 @@ import pMap from 'p-map';
 import { type MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
 import type { MetricSeries, SignalItem, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
-import type {
-  EvidenceReader,
-  RequestCounts,
-  RequestsQuery,
-  SignalQuery,
-} from '../../../core/platform/ports/evidence-sources.ts';
+import type { EvidenceReader, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
 import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
-import { callQueries, listRequestQueries, type MetricQuery, metricQueries } from './queries.ts';
+import { assertOneCluster } from './clusters.ts';
+import { callQueries, clustersQuery, type MetricQuery, resourceQueries } from './queries.ts';
+import { countRequests } from './requests/count.ts';
+import { buildSamplesQuery, listRequestQueries, selectOnePerWorkload } from './requests/rates.ts';
 import { type PrometheusSeries, parsePrometheusResponse } from './response.ts';
 
 /** Long enough to include a baseline, with few enough samples for thousands of workloads. */
@@ -33,8 +31,7 @@ export function createPrometheusSignals(
       const items = signal === 'metrics' ? await readMetrics(runQuery, request) : await readCalls(runQuery);
       return items as SignalItem<typeof signal>[];
     },
-    countRequests: (request) =>
-      countRequests(createQueryRunner(openApi(endpoint, fetch, request.budget), request), request),
+    countRequests: (request) => countRequests(openApi(endpoint, fetch, request.budget), request),
   };
 }
 
@@ -51,32 +48,22 @@ function createQueryRunner(api: PrometheusApi, { at, namespace = '.+' }: SignalQ
   };
 }
 
-async function readMetrics(runQuery: QueryRunner, { namespace }: SignalQuery): Promise<MetricSeries[]> {
-  const results = await runQueries(metricQueries, ({ query }) => runQuery('query_range', query));
-  return results.flatMap(([query, series]) => series.flatMap((item) => toSeries(query, item, namespace)));
-}
-
-/**
- * A workload may have several histograms, such as those of a mesh and a library. The one with the most failures counts,
- * so a failed query fails the whole count.
- */
-async function countRequests(runQuery: QueryRunner, { namespace, seconds }: RequestsQuery): Promise<RequestCounts[]> {
-  const read = async (query: MetricQuery) =>
-    (await runQuery('query', query.query)).flatMap((item) => toSeries(query, item, namespace));
-  const counts: RequestCounts[] = [];
-  for (const queries of listRequestQueries(`[${seconds}s]`)) {
-    const all = (await Promise.all(queries.map(read))).flat();
-    for (const [workload, series] of Map.groupBy(all, ({ labels }) => labels.workload ?? '')) {
-      const getValue = (name: string) => series.find((item) => item.name === name)?.values?.[0]?.[1];
-      const [perSecond, success] = [getValue('requests_per_second'), getValue('request_success_percent')];
-      if (perSecond === undefined || success === undefined) continue;
-      const requests = seconds * perSecond;
-      const p90Milliseconds = getValue('request_latency_p90_milliseconds');
-      counts.push({ workload, requests, failedRequests: requests * (1 - success / 100), p90Milliseconds });
-    }
-  }
-  counts.sort((a, b) => b.failedRequests - a.failedRequests || b.requests - a.requests);
-  return [...Map.groupBy(counts, ({ workload }) => workload).values()].flatMap((group) => group.slice(0, 1));
+async function readMetrics(runQuery: QueryRunner, { namespace, onIncomplete }: SignalQuery): Promise<MetricSeries[]> {
+  const sampled = await runQuery('query', `${clustersQuery} or ${buildSamplesQuery(windowSeconds)}`).catch((error) => {
+    // A server may refuse a query for so many series, and still answer those for resources.
+    if (toMendgateError(error).code !== 'Unprocessable') throw error;
+    onIncomplete?.(error);
+    return [];
+  });
+  const samples = sampled.map(({ metric }) => metric);
+  assertOneCluster(samples);
+  const requestQueries = listRequestQueries(samples);
+  const results = new Map(
+    await runQueries([...requestQueries.flat(), ...resourceQueries], ({ query }) => runQuery('query_range', query)),
+  );
+  const listSeries = (queries: readonly MetricQuery[]) =>
+    queries.flatMap((query) => results.get(query)?.flatMap((item) => toSeries(query, item, namespace)) ?? []);
+  return [...selectOnePerWorkload(requestQueries.map(listSeries)), ...listSeries(resourceQueries)];
 }
 
 function toSeries(

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import type { Change } from '../../../contracts/changes/change.ts';
-import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
+import { type Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
 import {
   type ClusterStateRecord,
@@ -15,7 +15,7 @@ import { createClusterState, listCollectedNamespaces } from '../../evidence/stat
 import { type ClusterState, collectedNamespaces, type LogQuery } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
-import type { RequestCounts } from '../../platform/ports/evidence-sources.ts';
+import type { RequestCounter, RequestsQuery } from '../../platform/ports/evidence-sources.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listUnreadLogs } from '../stored-logs/requests.ts';
 import { listCalledNamespaces } from './called-namespaces.ts';
@@ -56,11 +56,11 @@ export interface StateReader {
   /** Whether any of the cluster's sources can count requests. */
   canCountRequests(): Promise<boolean>;
   /**
-   * Counts a namespace's requests in the `seconds` that ended `ageSeconds` ago, with the sources that can.
+   * Counts a workload's requests with the sources that can. Each counter has the name of its source.
    *
    * @throws MendgateError if any of them fails, because the others alone could make a workload look healthy.
    */
-  countRequests(namespace: string, seconds: number, ageSeconds?: number): Promise<RequestCounts[]>;
+  countRequests(query: Omit<RequestsQuery, 'budget'>): Promise<(RequestCounter & { source: string })[]>;
   /** Whether a check has run `withAllLogs`. */
   hasReadAllLogs(): boolean;
   /** Returns what checks have read, if anything. It adds the workloads, whose secrets a stored event must not repeat. */
@@ -92,7 +92,6 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   let record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source, at, reads: [] };
   const changes: Change[] = [];
   const requested = new Set<string>();
-  const requestCounts = new Map<string, Promise<RequestCounts[]>>();
   const counts = { logs: 0, others: 0 };
   let hasReadAllLogs = false;
   let opened: ReturnType<typeof openContext> | undefined;
@@ -169,13 +168,6 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     }
   }
 
-  async function countRequests(namespace: string, seconds: number, ageSeconds: number): Promise<RequestCounts[]> {
-    const { cluster, settings } = await getContext();
-    const query = { namespace, at: addSeconds(at, -ageSeconds), seconds, budget: settings.signals ?? signalBudget };
-    const sources = cluster.evidenceSources ?? [];
-    return (await Promise.all(sources.map((item) => item.countRequests?.(query) ?? []))).flat();
-  }
-
   // Checks take turns, so that none takes a read that is under way for one that has failed.
   const inTurn = pLimit(1);
   return {
@@ -192,11 +184,13 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     },
     canCountRequests: async () =>
       (await getContext()).cluster.evidenceSources?.some((item) => item.countRequests) === true,
-    countRequests(namespace, seconds, ageSeconds = 0) {
-      const key = `${namespace} ${seconds} ${ageSeconds}`;
-      const counted = requestCounts.get(key) ?? countRequests(namespace, seconds, ageSeconds);
-      requestCounts.set(key, counted);
-      return counted;
+    async countRequests(query) {
+      const { cluster, settings } = await getContext();
+      const counted = (cluster.evidenceSources ?? []).map(async (client) => {
+        const counters = await client.countRequests?.({ ...query, budget: settings.signals ?? signalBudget });
+        return (counters ?? []).map((counter) => ({ ...counter, source: client.name }));
+      });
+      return (await Promise.all(counted)).flat();
     },
     hasReadAllLogs: () => hasReadAllLogs,
     async exportRecord() {

@@ -95,8 +95,8 @@ export interface EvidenceScope {
  */
 export interface EvidenceReader extends SignalSource {
   queryMetrics(query: MetricsQuery): Promise<MetricsResult>;
-  /** Counts the requests to a namespace's workloads. It leaves out those with too few samples in so short a period. */
-  countRequests(query: RequestsQuery): Promise<RequestCounts[]>;
+  /** Counts the requests to a workload with each metric that can show a failure. */
+  countRequests(query: RequestsQuery): Promise<RequestCounter[]>;
   /** Returns the rule behind an alert, for `queryMetrics`. Undefined if this source cannot run it. */
   findAlertRule(query: { alert: Alert; budget: SignalBudget }): Promise<AlertRule | undefined>;
   /** Returns a page of the source's alert rules, each as the notification that it sends when it fires. */
@@ -166,21 +166,39 @@ export interface MetricsResult extends EvidenceResult {
   series: { labels: Record<string, string>; values: [number, number][]; unit?: string | undefined }[];
 }
 
-/** Selects the requests of the `seconds` before `at`. */
+/** Selects the requests to one workload. */
 export interface RequestsQuery {
   namespace: string;
-  at: Instant;
-  seconds: number;
+  workload: string;
+  /** The Services that select the workload. An ingress controller knows only these. */
+  services: readonly string[];
+  /** The slots follow each other from its start. The last one ends within it. */
+  range: TimeRange;
+  /** The wanted length of a slot. A source whose samples are further apart uses a multiple. */
+  slotSeconds: number;
   budget: SignalBudget;
 }
 
-/** The requests that one workload received. The counts are estimates, and need not be whole. */
-export interface RequestCounts {
-  workload: string;
-  requests: number;
-  /** Those with a 5xx status or no response. */
-  failedRequests: number;
-  p90Milliseconds?: number | undefined;
+/** The requests that one metric counts. Two counters may count the same requests, so they must not be added up. */
+export interface RequestCounter {
+  /** It stays the same from one query to the next. */
+  name: string;
+  /** A time without requests has slots with a total of 0. A time without samples has no slots. */
+  slots: RequestSlot[];
+}
+
+/** The requests to one route in one slot. Times are epoch seconds. */
+export interface RequestSlot {
+  from: number;
+  to: number;
+  /** A path, its template, a gRPC method or the name of a handler, if the metric has one. */
+  route?: string | undefined;
+  /** It leaves out the requests that were rejected for a fault of the client, which show neither success nor failure. */
+  total: number;
+  /** Those with a server's error or no response. */
+  failed: number;
+  /** How many requests took longer than each bound of a histogram. */
+  slowerThan?: [seconds: number, requests: number][] | undefined;
 }
 
 /** A search of stored logs. A line must match every field that is given. */

@@ -1,13 +1,15 @@
 // @module-tag slow
 // Verifies a fix of `cart` with the default recovery settings, while requests or their sources fail.
+
 import { expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { type Scenario, scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/common/time.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { defaultConfigDir, findPendingApproval } from '../../../support/server/test-server.ts';
 
@@ -58,13 +60,13 @@ async function runDay(lastSecond: number, day: Day) {
   const createSource = (script: Script<number>): EvidenceClient => ({
     name: 'shop-metrics',
     type: 'prometheus',
-    async countRequests({ at, seconds }) {
+    countRequests: createRequestCounter((from, to, workload) => {
       if (isSourceDown && play(isSourceDown, getSecond()))
         throw new MendgateError('Unavailable', 'timed out', 'Try again.');
-      if (toSecond(at) > staleSince) return [];
-      const failures = listSeconds(toSecond(at) - seconds, toSecond(at)).map((second) => 10 * play(script, second));
-      return [{ workload: 'cart', requests: 10 * seconds, failedRequests: failures.reduce((a, b) => a + b, 0) }];
-    },
+      const start = toMillis(approvedAt) / 1000;
+      if (workload !== 'cart' || to - start > staleSince) return undefined;
+      return countSeconds(from, to, (second) => [10, play(script, second + 1 - start)]);
+    }),
   });
   const server = await startTestServer({
     scenario,

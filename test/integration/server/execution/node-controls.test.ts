@@ -1,9 +1,10 @@
 // @module-tag slow
 // Requests fail after the right fix for the demo's `cart`. These tests vary what a system pod on its node shows.
+
 import { expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
@@ -11,6 +12,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { event, pod } from '../../../support/builders/objects.ts';
+import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';
@@ -67,11 +69,11 @@ async function applyFix(system: SystemPod, outageSeconds = 200) {
   const counter: EvidenceClient = {
     name: 'metrics',
     type: 'prometheus',
-    async countRequests({ seconds, at }) {
-      const end = secondsBetween(toTime(0), at);
-      const failedRequests = Math.max(0, Math.min(end, outageSeconds) - Math.max(0, end - seconds));
-      return [{ workload: 'web', requests: seconds, failedRequests }];
-    },
+    countRequests: createRequestCounter((from, to, workload) => {
+      const start = toMillis(toTime(0)) / 1000;
+      const isDown = (second: number) => second >= start && second < start + outageSeconds;
+      return workload === 'web' ? countSeconds(from, to, (second) => [1, Number(isDown(second))]) : undefined;
+    }),
   };
   const server = await startTestServer({
     wrapPorts: (ports) => ({

@@ -1,5 +1,6 @@
 // @module-tag slow
 // The demo's `cart` is fixed by a larger memory limit. These tests vary what logs and metrics show around that fix.
+
 import { describe, expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { buildAppTemplate } from '../../../../src/adapters/demo/scenarios.ts';
@@ -8,6 +9,7 @@ import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/
 import type { MetricSeries, SignalItem, SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 import { startRunbookServer } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
@@ -70,13 +72,11 @@ async function applyFix(surroundings: Surroundings) {
   const counter: EvidenceClient = {
     name: 'metrics',
     type: 'prometheus',
-    async countRequests({ at, seconds }) {
-      const shares = Array.from(
-        { length: seconds },
-        (_, age) => failedShare?.(toMillis(at) / 1000 - (approvedAt ?? 0) - age) ?? 0,
-      );
-      return [{ workload: counted, requests: seconds, failedRequests: shares.reduce((sum, share) => sum + share, 0) }];
-    },
+    countRequests: createRequestCounter((from, to, workload) =>
+      workload === counted
+        ? countSeconds(from, to, (second) => [1, failedShare?.(second + 1 - (approvedAt ?? 0)) ?? 0])
+        : undefined,
+    ),
   };
   const server = await startTestServer({
     usersWithEmail: ['bob'],

@@ -1,180 +1,277 @@
-// Measures requests as a metrics source counts them. Counts of a short period do not lag as a rate over minutes does.
-import pMap from 'p-map';
-import { sum } from 'simple-statistics';
+// Measures requests as a metrics source counts them. Counts of a short slot do not lag as a rate over minutes does.
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { addSeconds } from '../../../../contracts/common/time.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
+import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { getUsualShare, measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
-import { addMeasurements, selectBefore, selectSince } from '../timeline.ts';
+import { parseServices } from '../../../evidence/state/parse.ts';
+import { redactText } from '../../../platform/common/redaction.ts';
+import { isSameObject } from '../../executors/kubernetes/client.ts';
+import { measureRequests, slotSeconds } from '../slots.ts';
+import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
 import {
   assertClockAfterStart,
   findIndicator,
   getEarlierPeriods,
   getUnreadPeriod,
   inspect,
+  listOwnIndicators,
   type Period,
   type Round,
-  recordPeriods,
-  type Sample,
-  splitPeriod,
+  recordSample,
+  toElapsed,
   toUnreadable,
 } from './round.ts';
+import {
+  countGroup,
+  failSlowAnswers,
+  findBaseline,
+  hadMostFailures,
+  RouteBaseline,
+  type RouteGroup,
+  type RouteSlot,
+} from './route-counts.ts';
+import { findHealthChecks, type HealthChecks, toRoute } from './routes.ts';
 import { listReadyPods, listWatched } from './workloads.ts';
 
-/** A count needs two samples, so the shortest period that has one depends on the scrape interval. */
-const steps = [15, 30, 60];
-const maxStepSeconds = 120;
-/** A count covers at least this many steps. */
-const minCoveredSteps = 1.5;
-const concurrency = 4;
+/** A sample can reach its source this much later than its step. */
+const maxDelaySeconds = 120;
+/** New pods can be slow for this long, while they compile code and fill caches. */
+const slowStartSeconds = 120;
+/** What is usual needs no detail. */
+const usualSlotSeconds = 600;
+/** Common steps divide this time, so that the last slot before the fix ends with it. */
+const alignmentSeconds = 60;
 
-/** It is set once the time before the fix has been read. */
-const State = z.object({ usualShare: z.number(), usualRate: z.number() });
+/** One metric of one source. The first of its indicators stores it. */
+const Counter = z.object({
+  source: z.string(),
+  name: z.string(),
+  baseline: RouteBaseline,
+  /** The failed routes that have had a request since the fix took effect. */
+  answeredRoutes: z.array(z.string()),
+});
+type Counter = z.infer<typeof Counter>;
+type Counted = Pick<Counter, 'source' | 'name'> & { slots: RouteSlot[] };
 
-/** It is set once a source has counted a request. */
-const Timing = z.object({ stepSeconds: z.number(), delaySeconds: z.number() });
-type Timing = z.infer<typeof Timing>;
-
-/** Returns the ID of the indicator for a workload's counted requests. */
-export const getCountsId = (workload: Resource): string => `counts ${toTargetKey(workload)}`;
+/** A watched workload as it is now. */
+interface Workload extends WatchedWorkload {
+  services: string[];
+  checks: HealthChecks;
+  isServing: boolean;
+}
 
 /** Measures the counted requests of the workloads with one relation, if any source can count. */
 export async function readCounts(round: Round, relation: WatchedWorkload['relation']): Promise<Indicator[]> {
   const workloads = listWatched(round, relation);
   if (workloads.length === 0 || !(await round.cluster.canCountRequests())) return [];
-  return Promise.all(workloads.map((workload) => readWorkload(round, workload)));
+  return (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
 }
 
-async function readWorkload(round: Round, { object, relation }: WatchedWorkload): Promise<Indicator> {
-  const [id, name] = [getCountsId(object), `the counted requests to ${formatResource(object)}`];
-  const previous = findIndicator(round, id);
-  const { baseline, usual } = getEarlierPeriods(round);
-  let measurements = previous?.measurements ?? [];
-  let timing = Timing.safeParse(previous).data;
-  let state = State.safeParse(previous?.state).data;
-  const unread = getUnreadPeriod(round, measurements);
+/** Says whether a workload's requests are counted, and whether slow answers count among those that failed. */
+export function describeCounts({ indicators }: Round, object: Resource): { isCounted: boolean; isTimed: boolean } {
+  const own = indicators.filter(({ id }) => id.startsWith(`${getId(object)} `));
+  return {
+    isCounted: own.some(({ measurements }) => sumTotals(measurements) > 0),
+    isTimed: listCounters(own).some(({ baseline }) => baseline.failedRoutes.length * baseline.slowSeconds.length > 0),
+  };
+}
 
-  async function measure(wanted: Period, { usualShare, usualRate }: z.infer<typeof State>): Promise<Measurement[]> {
-    // A workload that was down has no count yet, and the delay of its first one must not look like a lost series.
-    if (usualRate > 0) timing ??= findKnownTiming(round, object);
-    if (timing === undefined && (await count(round, object, wanted, maxStepSeconds)).total > 0)
-      timing = findKnownTiming(round, object) ?? (await findTiming(round, object));
-    const period = selectCountable(round, wanted, timing);
-    if (period === undefined) {
-      // A source that has failed stays unknown until it has counted again.
-      const last = previous?.measurements.at(-1);
-      return last?.is === 'unknown' ? addMeasurements(measurements, [{ ...last, ...wanted }]) : measurements;
-    }
-    const norm = { usualShare, usualRate };
-    const silence = relation === 'control' ? undefined : await describeSilence(round, object);
-    const step = timing?.stepSeconds ?? maxStepSeconds;
-    const whole = await count(round, object, period, step);
-    // After the fix, a long period without failures may have a hole from the time that its source was down.
-    const isUniform = whole.total === 0 || (whole.failed === 0 && period.from < 0);
-    const parts = splitPeriod(period, Math.max(slotSeconds, step));
-    const read = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
-    // After the fix, the requests of a hole must not count as observed.
-    const counts = period.from < 0 ? scaleToWhole(read, whole) : read;
-    // The source answers again, so the time that it has yet to publish is no longer unknown.
-    const others = [...selectBefore(measurements, period.from), ...selectSince(measurements, wanted.to)];
-    return addMeasurements(others, measureRequests(measurements, counts, { ...norm, silence }));
-  }
+const getId = (object: Resource, ...parts: string[]): string => ['counts', toTargetKey(object), ...parts].join(' ');
+const listCounters = (indicators: readonly Indicator[]): Counter[] =>
+  indicators.flatMap(({ state }) => Counter.safeParse(state).data ?? []);
+const findCounted = (all: readonly Counted[], { source, name }: Omit<Counted, 'slots'>): Counted | undefined =>
+  all.find((item) => item.source === source && item.name === name);
 
+async function readWorkload(round: Round, watched: WatchedWorkload): Promise<Indicator[]> {
+  const { object, relation } = watched;
+  const previous = listOwnIndicators(round).filter(({ resource }) => resource && isSameObject(resource, object));
+  const known = previous.filter(({ id }) => id !== getId(object));
+  const [unread] = (known.length > 0 ? known : [{ measurements: [] }])
+    .flatMap(({ measurements }) => getUnreadPeriod(round, measurements) ?? [])
+    .sort((a, b) => a.from - b.from);
   try {
     assertClockAfterStart(round);
-    if (state === undefined) {
-      const earlier = await count(round, object, usual, 0);
-      const norm = { usualShare: getUsualShare(earlier), usualRate: earlier.total / (usual.to - usual.from) };
-      measurements = await measure(baseline, norm);
-      state = norm;
-    }
-    if (unread) measurements = await measure(unread, state);
+    const workload = await inspectWorkload(round, watched);
+    const latest = unread ? await count(round, workload, unread) : [];
+    const counters = listCounters(known);
+    const isNew = (counted: Counted) => !counters.some((counter) => findCounted([counted], counter));
+    const hasFailedBefore = known.length < previous.length;
+    const isIncomplete = round.isBeforeFix || hasFailedBefore || latest.some(isNew);
+    const added = isIncomplete ? await readBefore(round, workload, latest, isNew) : [];
+    const indicators = [...known, ...added];
+    if (unread === undefined) return indicators;
+    return listCounters(indicators).flatMap((counter) =>
+      measureSince({ ...round, indicators }, workload, counter, findCounted(latest, counter)?.slots ?? [], unread),
+    );
   } catch (error) {
+    const name = `the counted requests to ${formatResource(object)}`;
     const failure = toUnreadable(name, toGapReason(error));
-    const period = unread ?? (state ? undefined : baseline);
-    if (period) measurements = addMeasurements(measurements, [{ ...period, ...failure }]);
+    // Until a source has answered, one indicator stands in for those that it may have.
+    if (known.length === 0)
+      return [recordSample(round, { id: getId(object), name, resource: object, kind: 'requests', relation }, failure)];
+    const unknown = unread ? [{ ...unread, ...failure }] : [];
+    return known.map((item) => ({ ...item, measurements: addMeasurements(item.measurements, unknown) }));
   }
-  return recordPeriods(
-    round,
-    { id, name, resource: object, kind: 'requests', isWork: true, relation, ...timing, state },
-    measurements,
-  );
 }
 
-/** Makes parts add up to their whole. Each count is an estimate that can be off by a request, which matters among few. */
-function scaleToWhole(parts: readonly RequestCount[], whole: RequestCount): RequestCount[] {
-  const [total, failed] = [sum(parts.map((part) => part.total)), sum(parts.map((part) => part.failed))];
-  return parts.map((part) => {
-    const scaledTotal = part.total && (part.total * whole.total) / total;
-    const scaledFailed = part.failed && (part.failed * whole.failed) / failed;
-    return { ...part, total: scaledTotal, failed: Math.min(scaledTotal, scaledFailed) };
+const inspectWorkload = (round: Round, watched: WatchedWorkload): Promise<Workload> =>
+  inspect(round, watched.object, (cluster, view) => {
+    const listed = cluster.list('Service', watched.object.namespace);
+    const services = (listed.is === 'found' ? parseServices(listed.objects).valid : [])
+      .filter((service) => view && selectsWorkload(service, view))
+      .map(({ metadata }) => metadata.name);
+    return { ...watched, services, checks: findHealthChecks(view), isServing: listReadyPods(view).length > 0 };
+  });
+
+/** Measures the time before the fix for the counters that have no indicators yet. */
+async function readBefore(
+  round: Round,
+  workload: Workload,
+  latest: readonly Counted[],
+  isNew: (counted: Counted) => boolean,
+): Promise<Indicator[]> {
+  const periods = getEarlierPeriods(round);
+  const period = { from: alignmentSeconds * Math.floor(periods.baseline.from / alignmentSeconds), to: 0 };
+  const [usual, before] = await Promise.all([
+    count(round, workload, periods.usual, usualSlotSeconds),
+    count(round, workload, period),
+  ]);
+  const recent = [...before, ...latest.filter((counted) => !findCounted(before, counted))];
+  // If only the usual time has requests, the source has gone stale or the workload is down.
+  return (recent.length > 0 ? recent : usual).filter(isNew).flatMap((counted) => {
+    const slots = findCounted(before, counted)?.slots ?? [];
+    const baseline = findBaseline(findCounted(usual, counted)?.slots ?? [], slots, workload.checks);
+    const counter = { source: counted.source, name: counted.name, baseline, answeredRoutes: [] };
+    const timed = failSlowAnswers(slots, baseline.slowSeconds);
+    return toIndicators(round, workload, counter, slots, (group) =>
+      measureRequests([], countGroup(timed, group, baseline.failedRoutes, workload.checks), baseline[group]),
+    );
   });
 }
 
-/** Selects the part of a period that has been published, unless there cannot be two samples since the fix took effect. */
-function selectCountable({ rollout, elapsedSeconds }: Round, period: Period, timing?: Timing): Period | undefined {
-  const { stepSeconds = 0, delaySeconds = 0 } = timing ?? {};
-  const to = Math.min(period.to, elapsedSeconds - delaySeconds);
-  const isEarly = period.from >= 0 && to - (rollout.effectAt ?? 0) < stepSeconds;
-  return isEarly || to <= period.from ? undefined : { from: period.from, to };
+/** Continues a counter's indicators with the slots of a period after the fix. */
+function measureSince(
+  round: Round,
+  workload: Workload,
+  counter: Counter,
+  slots: readonly RouteSlot[],
+  period: Period,
+): Indicator[] {
+  const { object, relation, checks, isServing } = workload;
+  const { source, name, baseline } = counter;
+  const { failedRoutes } = baseline;
+  const answeredRoutes = failedRoutes
+    .map(([route]) => route)
+    .filter((route) => counter.answeredRoutes.includes(route) || slots.some((s) => s.route === route && s.total > 0));
+  // A workload without ready pods has nothing to report. Its availability says whether that is bad.
+  const describeSilence = (subject: string) => ({
+    is: isServing ? ('unknown' as const) : ('pending' as const),
+    message: `${subject} are no longer reported by source ${source}`,
+  });
+  const end = Math.max(period.from, ...new Set(slots.map(({ to }) => to)));
+  const step =
+    getStep(slots) ?? findIndicator(round, getGroupId(workload, counter, getGroups(counter)[0]))?.stepSeconds;
+  const isStale = period.to - end > (step ?? slotSeconds) + maxDelaySeconds;
+  const stale = { from: end, to: period.to, ...describeSilence(`the requests to ${formatResource(object)}`) };
+
+  return toIndicators(round, workload, { source, name, baseline, answeredRoutes }, slots, (group, previous) => {
+    const earlier = selectBefore(previous, period.from);
+    const canFallSilent = relation !== 'control' && group === getGroups(counter)[0];
+    const silence = canFallSilent ? describeSilence(formatGroup(workload, counter, group)) : undefined;
+    // While the routes that failed most hang, the successes of a load balancer's checks on another one prove nothing.
+    const areAnswered = group === 'others' || hadMostFailures(answeredRoutes, baseline);
+    function measure(counted: readonly RouteSlot[]): Measurement[] {
+      const counts = countGroup(counted, group, failedRoutes, checks);
+      const telling = counts.map((item) => (areAnswered || item.failed > 0 ? item : { ...item, total: 0 }));
+      return measureRequests(earlier, telling, { ...baseline[group], silence });
+    }
+    const byErrors = measure(slots);
+    const measured = measure(failSlowAnswers(slots, baseline.slowSeconds)).map((item, index): Measurement => {
+      const isOnlySlow = isBad(item) && byErrors[index]?.is !== 'bad';
+      const isStarting = relation !== 'control' && item.from < (round.rollout.effectAt ?? 0) + slowStartSeconds;
+      const message = `${formatResource(object)} answers far more slowly than usual`;
+      return isOnlySlow && isStarting ? { from: item.from, to: item.to, is: 'pending', message } : item;
+    });
+    return [...earlier, ...measured, ...(isStale ? [stale] : [])];
+  });
 }
 
-/** A workload without ready pods has nothing to report. Its availability says whether that is bad. */
-async function describeSilence(round: Round, object: Resource): Promise<Sample> {
-  const isServing = await inspect(round, object, (_, view) => listReadyPods(view).length > 0);
-  const message = `the requests to ${formatResource(object)} are no longer reported`;
-  return { is: isServing ? 'unknown' : 'pending', message };
+const getGroups = ({ baseline }: Counter): [RouteGroup, ...RouteGroup[]] =>
+  baseline.failedRoutes.length > 0 ? ['failed', 'others'] : ['others'];
+const getGroupId = ({ object }: Workload, { source, name }: Counter, group: RouteGroup): string =>
+  getId(object, source, name, group);
+const getStep = ([slot]: readonly RouteSlot[]): number | undefined => slot && Math.round(slot.to - slot.from);
+
+/** Only the routes that failed can confirm a recovery. The others can object, once they have had a request. */
+function toIndicators(
+  round: Round,
+  workload: Workload,
+  counter: Counter,
+  slots: readonly RouteSlot[],
+  measure: (group: RouteGroup, previous: readonly Measurement[]) => Measurement[],
+): Indicator[] {
+  return getGroups(counter).flatMap((group, index): Indicator[] => {
+    const id = getGroupId(workload, counter, group);
+    const previous = findIndicator(round, id);
+    const measurements = measure(group, previous?.measurements ?? []);
+    if (index > 0 && sumTotals(measurements) === 0) return [];
+    const stepSeconds = getStep(slots) ?? previous?.stepSeconds;
+    return [
+      {
+        id,
+        reader: round.reader,
+        name: formatGroup(workload, counter, group),
+        resource: workload.object,
+        kind: 'requests',
+        relation: workload.relation,
+        ...(group === 'failed' && { isWork: true }),
+        // A slot counts from the last sample before it, which can be from before the fix took effect.
+        ...(stepSeconds !== undefined && { stepSeconds, lagSeconds: stepSeconds }),
+        ...(index === 0 && { state: counter }),
+        measurements,
+      },
+    ];
+  });
 }
 
-/** Returns the timing of another workload in the namespace. A new search could take a stale source for a late one. */
-function findKnownTiming({ indicators }: Round, { namespace = '' }: Resource): Timing | undefined {
-  return indicators
-    .filter(({ id, resource }) => resource?.namespace === namespace && id === getCountsId(resource))
-    .flatMap((indicator) => Timing.safeParse(indicator).data ?? [])[0];
+function formatGroup({ object }: Workload, { baseline }: Counter, group: RouteGroup): string {
+  const [route, ...others] = baseline.failedRoutes.map(([name]) => name);
+  const workload = formatResource(object);
+  if (!route) return `the counted requests to ${workload}`;
+  if (group === 'others') return `the counted requests to the other routes of ${workload}`;
+  const more = others.length > 1 ? `${others.length} more routes` : others[0];
+  return `the counted requests to ${route}${more ? ` and ${more}` : ''} of ${workload}`;
 }
 
 /**
- * Finds the shortest period that a source can count. If it needs a longer one for the present than for the past, the
- * difference is its delay.
+ * Counts the requests of a period. The times of the slots are on the timeline.
+ *
+ * @throws MendgateError if a source fails, or returns counts that are impossible.
  */
-async function findTiming({ cluster }: Round, { namespace = '' }: Resource): Promise<Timing> {
-  async function findStep(ageSeconds: number, limit: number): Promise<number> {
-    for (const seconds of steps.filter((step) => step < limit))
-      if ((await cluster.countRequests(namespace, seconds, ageSeconds)).length > 0) return seconds;
-    return limit;
-  }
-  const present = await findStep(0, maxStepSeconds);
-  const stepSeconds = await findStep(maxStepSeconds, present);
-  return { stepSeconds, delaySeconds: present - stepSeconds };
-}
-
-/** @throws MendgateError if a source fails, or returns counts that are impossible. */
-async function count(
-  round: Round,
-  { namespace = '', name }: Resource,
-  period: Period,
-  step: number,
-): Promise<RequestCount> {
-  const length = period.to - period.from;
-  // Periods overlap, because a counter's rise between the last sample of one and the first of the next is in neither.
-  const overlapping = Math.max(length + step / 2, minCoveredSteps * step);
-  // Requests from before the fix took effect must not count against it.
-  const limit = period.from < 0 ? Infinity : period.to - (round.rollout.effectAt ?? 0);
-  const seconds = Math.ceil(Math.min(overlapping, limit));
-  const all = await round.cluster.countRequests(namespace, seconds, round.elapsedSeconds - period.to);
-  const own = all.filter(({ workload }) => workload === name).sort((a, b) => b.failedRequests - a.failedRequests);
-  const { requests = 0, failedRequests = 0 } = own[0] ?? {};
-  // The counts are estimates, so they can be slightly out of range.
-  const isPossible = Number.isFinite(requests) && requests >= 0 && failedRequests > -1 && failedRequests < requests + 1;
-  if (!isPossible)
-    throw new MendgateError(
-      'Unavailable',
-      `${failedRequests} of ${requests} requests cannot have failed`,
-      'Check the source.',
-    );
-  const failed = Math.min(requests, Math.max(0, failedRequests));
-  return { ...period, total: (requests * length) / seconds, failed: (failed * length) / seconds };
+async function count(round: Round, workload: Workload, period: Period, seconds = slotSeconds): Promise<Counted[]> {
+  const { namespace = '', name } = workload.object;
+  const toInstant = (time: number) => addSeconds(round.now, time - round.elapsedSeconds);
+  const range = { from: toInstant(period.from), to: toInstant(period.to) };
+  const query = { namespace, workload: name, services: workload.services, range, slotSeconds: seconds };
+  return (await round.cluster.countRequests(query)).map(({ slots, ...counter }) => {
+    const impossible = slots.find(({ total, failed }) => !(failed >= 0 && failed <= total && total < Infinity));
+    if (impossible)
+      throw new MendgateError(
+        'Unavailable',
+        `source ${counter.source} reports that ${impossible.failed} of ${impossible.total} requests failed`,
+        'Check the source.',
+      );
+    const routes = new Map([...new Set(slots.map(({ route }) => route))].map((r) => [r, toRoute(redactText(r ?? ''))]));
+    const onTimeline = slots.map(({ from, to, route, ...counts }) => ({
+      ...counts,
+      from: toElapsed(round, from),
+      to: toElapsed(round, to),
+      route: routes.get(route) ?? '',
+    }));
+    return { ...counter, slots: onTimeline };
+  });
 }

@@ -12,8 +12,8 @@ import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import { getLatest, type Metric } from '../../../evidence/metrics/metric.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
-import { addMeasurements, selectBefore, selectSince, sumTotals } from '../timeline.ts';
-import { getCountsId } from './counts.ts';
+import { addMeasurements, selectBefore, selectSince } from '../timeline.ts';
+import { describeCounts } from './counts.ts';
 import {
   type Definition,
   findIndicator,
@@ -45,11 +45,6 @@ type State = z.infer<typeof State>;
 
 /** The window of the rates that sources compute. */
 const seriesLagSeconds = 300;
-/** New pods can be slow for this long, while they compile code and fill caches. */
-const slowStartSeconds = 120;
-/** Fewer requests have no meaningful 90th percentile. */
-const minTimedRequests = 20;
-const countedSeconds = 60;
 
 /** Lists a workload's series of one metric. That of a replaced pod lasts for minutes, and says nothing about the fix. */
 export const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name: string): Metric[] =>
@@ -65,13 +60,15 @@ export function findSignalGap(cluster: ClusterState, type: 'metrics' | 'checks',
   return read.is === 'unknown' && isFailedRead(read.reason) && read.reason !== 'forbidden' ? read.reason : undefined;
 }
 
-/** Measures each workload's success rate, unless its requests are counted, and the other metrics that were degraded. */
+/** Measures each workload's success rate and the other metrics that were degraded, unless counts replace them. */
 export async function readMetrics(round: Round): Promise<Indicator[]> {
   const indicators: Indicator[] = [];
   for (const { object } of listWatched(round, 'affected')) {
     const own = listOwnIndicators(round).filter(({ resource }) => resource && isSameObject(resource, object));
     const known = own.flatMap(({ state }) => State.safeParse(state).data ?? []);
-    const isCounted = sumTotals(findIndicator(round, getCountsId(object))?.measurements ?? []) > 0;
+    const { isCounted, isTimed } = describeCounts(round, object);
+    const isReplaced = ({ name }: State) =>
+      name === 'request_success_percent' ? isCounted : name === 'request_latency_p90_milliseconds' && isTimed;
     const wasUnreadable = round.isBeforeFix || known.length < own.length || findIndicator(round, round.reader);
     // A workload that was down has no success rate until it serves again.
     const isSearching = wasUnreadable || (round.mayRecover && !isCounted);
@@ -82,8 +79,7 @@ export async function readMetrics(round: Round): Promise<Indicator[]> {
       indicators.push(recordSample(round, definition, toUnreadable(name, gap)));
     }
     for (const state of new Map([...found, ...known].map((item) => [item.name, item])).values())
-      if (!(isCounted && state.name === 'request_success_percent'))
-        indicators.push(await readMetric(round, object, state, isCounted));
+      if (!isReplaced(state)) indicators.push(await readMetric(round, object, state));
   }
   return indicators;
 }
@@ -100,13 +96,11 @@ const findMetrics = (round: Round, object: Resource, withDegraded: boolean) =>
     };
   });
 
-async function readMetric(round: Round, object: Resource, state: State, isCounted: boolean): Promise<Indicator> {
+async function readMetric(round: Round, object: Resource, state: State): Promise<Indicator> {
   const id = `metric ${toTargetKey(object)} ${state.name}`;
   const name = `the ${metricDefinitions[state.name].label} of ${formatResource(object)}`;
   const definition: Definition = { id, name, resource: object, kind: 'metric', lagSeconds: seriesLagSeconds, state };
   const isKnown = findIndicator(round, id) !== undefined;
-  const counted = isKnown && isCounted ? await countLatency(round, object, state) : undefined;
-  if (counted) return recordPeriods(round, { ...definition, lagSeconds: slowStartSeconds }, [counted]);
 
   return inspect(round, object, (cluster, view) => {
     const metrics = view
@@ -168,18 +162,6 @@ function measureSeries(
   return isStale
     ? addMeasurements(timeline, [{ ...unread, is: 'unknown', message: `${name} has no recent sample` }])
     : timeline;
-}
-
-/** Returns the latency of the latest requests, if there are enough of them. */
-async function countLatency(round: Round, object: Resource, state: State): Promise<Measurement | undefined> {
-  const { elapsedSeconds: to, rollout, cluster } = round;
-  const from = Math.max(rollout.effectAt ?? to, to - countedSeconds);
-  if (state.name !== 'request_latency_p90_milliseconds' || from >= to) return undefined;
-  // The indicator of the counted requests reports a failure of this source.
-  const counts = await cluster.countRequests(object.namespace ?? '', Math.ceil(to - from)).catch(() => []);
-  const { requests = 0, p90Milliseconds } = counts.find(({ workload }) => workload === object.name) ?? {};
-  if (requests < minTimedRequests || p90Milliseconds === undefined) return undefined;
-  return { from, to, ...compareWithUsual(object, state, [p90Milliseconds]) };
 }
 
 /** Judges the worst of the values that a workload's series have at one time. */

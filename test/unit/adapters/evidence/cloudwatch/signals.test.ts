@@ -98,6 +98,11 @@ describe('Application Signals', () => {
     expect(onIncomplete).toHaveBeenCalledWith(expect.stringContaining('Maximum number'));
   });
 
+  test('says nothing about the success of a service that reports no faults at all', async () => {
+    await serve(['eks:prod/shop|cart'], { 'Latency SampleCount': 600 });
+    expect(await client.read('metrics', signalsQuery)).toEqual([]);
+  });
+
   test('names the environment that has no services, and escapes it in the search', async () => {
     const { requests } = await serve([], measured);
     const onIncomplete = vi.fn();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createEvidenceClient } from '../../../../../src/adapters/evidence/client.ts';
-import type { PrometheusConfig } from '../../../../../src/adapters/evidence/prometheus/config.ts';
+import { PrometheusConfig } from '../../../../../src/adapters/evidence/prometheus/config.ts';
 import type { SourceAccess } from '../../../../../src/adapters/evidence/source.ts';
 import type { Alert } from '../../../../../src/contracts/alerts/alert.ts';
 import { startFakePrometheus } from '../../../../support/fakes/fake-prometheus.ts';
@@ -46,6 +46,20 @@ describe('queries', () => {
     expect(requests[0]?.token).toMatch(/^AWS4-HMAC-SHA256 Credential=AKID\/\d{8}\/eu-west-1\/aps\/aws4_request/);
     expect(requests[0]?.query).toBe('up + 1');
   });
+
+  test("have the source's matcher in every selector, also beside a project's namespaces", async () => {
+    const { url, requests } = await startFakePrometheus([up]);
+    const client = open({ url, matcher: 'cluster="prod"' });
+    const result = await client.queryMetrics?.({ query: 'up / b{x="1"}', allowedNamespaces: ['shop'], range, budget });
+    expect(requests[0]?.query).toMatch(/^up\{cluster="prod",namespace=.*\/ b\{cluster="prod",namespace=/);
+    expect(result?.link).toContain('cluster%3D%22prod%22');
+  });
+
+  test.each(['cluster', 'cluster=prod', '{cluster="prod"}', 'a="1"} or secret{a="1"', 'a="1" # b'])(
+    'cannot have the matcher %s',
+    (matcher) =>
+      expect(PrometheusConfig.safeParse({ type: 'prometheus', url: 'http://p', matcher }).success).toBe(false),
+  );
 
   test('state that they leave out infinite values', async () => {
     const result = [{ metric: {}, values: [[1, '+Inf']] }];

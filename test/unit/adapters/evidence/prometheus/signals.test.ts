@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { callQueries, metricQueries } from '../../../../../src/adapters/evidence/prometheus/queries.ts';
+import { resourceQueries } from '../../../../../src/adapters/evidence/prometheus/queries.ts';
 import { createPrometheusSignals } from '../../../../../src/adapters/evidence/prometheus/signals.ts';
 import { startFakePrometheus } from '../../../../support/fakes/fake-prometheus.ts';
 import { signalsQuery } from '../../../../support/port-contracts/signals-contract.ts';
@@ -18,8 +18,8 @@ describe('Prometheus signals', () => {
     expect(await signals.read('metrics', { ...signalsQuery, namespace: 'shop' })).toEqual([
       { name: 'cpu_cores', labels: { namespace: 'shop', workload: 'cart' }, values: [[end, 0.25]] },
     ]);
-    expect(requests).toHaveLength(metricQueries.length);
-    for (const { path, token, parameters, query } of requests) {
+    expect(requests).toHaveLength(1 + resourceQueries.length);
+    for (const { path, token, parameters, query } of requests.slice(1)) {
       expect({ path, token, end: parameters.get('end') }).toEqual({
         path: '/api/v1/query_range',
         token: 'Bearer abc',
@@ -29,27 +29,13 @@ describe('Prometheus signals', () => {
     }
   });
 
-  test('counts the requests of a short period', async () => {
-    const { url, requests } = await startFakePrometheus([], ({ query }, response) => {
-      const value = query.includes('histogram_quantile') ? '120' : query.startsWith('100 *') ? '75' : '2';
-      const metric = { destination_workload_namespace: 'shop', destination_workload: 'cart' };
-      const result = query.includes('istio') ? [{ metric, value: [1, value] }] : [];
-      return Boolean(response.end(JSON.stringify({ status: 'success', data: { resultType: 'vector', result } })));
-    });
-    const query = { ...signalsQuery, namespace: 'shop', seconds: 30 };
-    expect(await createPrometheusSignals({ url }, fetch).countRequests(query)).toEqual([
-      { workload: 'cart', requests: 60, failedRequests: 15, p90Milliseconds: 120 },
-    ]);
-    expect(new Set(requests.flatMap((request) => request.query.match(/\[\d+[sm]\]/g)))).toEqual(new Set(['[30s]']));
-  });
-
-  test('every query has balanced brackets and quotes', () => {
-    for (const { query } of [...metricQueries, ...callQueries]) {
-      const bare = query.replaceAll(/"[^"]*"/g, '');
-      expect(bare).not.toContain('"');
-      for (const [open, close] of ['()', '{}', '[]'])
-        expect(bare.split(open as string).length).toBe(bare.split(close as string).length);
-    }
+  test('counts no requests from a partial response', async () => {
+    const body = JSON.stringify({ status: 'success', data: { result: [] }, warnings: ['store eu is down'] });
+    const { url } = await startFakePrometheus([], (_, response) => Boolean(response.end(body)));
+    const { at, budget } = signalsQuery;
+    const range = { from: at, to: at };
+    const query = { namespace: 'shop', workload: 'cart', services: [], range, slotSeconds: 15, budget };
+    await expect(createPrometheusSignals({ url }, fetch).countRequests(query)).rejects.toThrow('eu is down');
   });
 
   test('a failed query omits only its own metric', async () => {

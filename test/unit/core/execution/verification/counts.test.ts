@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
-import { secondsBetween } from '../../../../../src/contracts/common/time.ts';
+import { toMillis } from '../../../../../src/contracts/common/time.ts';
+import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
 import { ranAt, runToVerdict, type Shop } from './fixtures.ts';
+
+const fixSecond = toMillis(ranAt) / 1000;
 
 /** Returns the requests of one second, and the share of them that fail. */
 type Traffic = (second: number) => [requests: number, share: number];
@@ -8,17 +11,13 @@ type Traffic = (second: number) => [requests: number, share: number];
 /** Verifies a fix by counted requests. Until 15 minutes before it, there were 50 a second, and none failed. */
 async function verify(before: Traffic, after: Traffic, stepSeconds = 0): Promise<string> {
   const source: Shop['source'] = {
-    async countRequests({ at, seconds }) {
-      if (seconds < stepSeconds) return [];
-      const end = Math.round(secondsBetween(ranAt, at));
-      const count = { workload: 'cart', requests: 0, failedRequests: 0 };
-      for (let second = end - seconds; second < end; second++) {
-        const [requests, share] = second < -900 ? [50, 0] : (second < 0 ? before : after)(second);
-        count.requests += requests;
-        count.failedRequests += requests * share;
-      }
-      return [count];
-    },
+    countRequests: createRequestCounter(
+      (from, to) =>
+        countSeconds(from - fixSecond, to - fixSecond, (second) =>
+          second < -900 ? [50, 0] : (second < 0 ? before : after)(second),
+        ),
+      stepSeconds,
+    ),
   };
   const { verdict, next } = await runToVerdict(() => ({ source }), { before: { ready: 2, source } });
   return `${verdict}: ${next}`;

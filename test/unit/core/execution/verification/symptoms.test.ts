@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
-import { secondsBetween, toMillis } from '../../../../../src/contracts/common/time.ts';
+import { toMillis } from '../../../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { ProbeResult } from '../../../../../src/contracts/probes/report.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { toProbeState } from '../../../../../src/core/execution/verification/readers/probes.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
-import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
+import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
 import { buildTarget, pod, ranAt, record, runToVerdict, type Shop, shop, startFix, toMoment } from './fixtures.ts';
 
 function planAction(id: string) {
@@ -83,16 +83,12 @@ test.each([
     { from: -75, to: 0, ...latest },
     { from: 0, to: Infinity, rate: 1, share: 0 },
   ];
-  const countRequests: EvidenceClient['countRequests'] = async ({ at, seconds }) => {
-    const end = secondsBetween(ranAt, at);
-    const counts = { workload: 'cart', requests: 0, failedRequests: 0 };
-    for (const { from, to, rate, share } of phases) {
-      const requests = rate * Math.max(0, Math.min(to, end) - Math.max(from, end - seconds));
-      counts.requests += requests;
-      counts.failedRequests += share * requests;
-    }
-    return [counts];
-  };
+  const countRequests = createRequestCounter((start, end) =>
+    countSeconds(start, end, (second) => {
+      const { rate = 0, share = 0 } = phases.find(({ to }) => second - toMillis(ranAt) / 1000 < to) ?? {};
+      return [rate, share];
+    }),
+  );
   const state = { ready: 2, source: { countRequests } };
   expect(await runToVerdict(() => state, { before: state })).toMatchObject({ update: { recovery } });
 });

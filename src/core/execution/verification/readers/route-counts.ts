@@ -1,0 +1,120 @@
+// Divides the requests that one metric counts into the routes that failed before the fix, and all others.
+import { sum } from 'simple-statistics';
+import * as z from 'zod';
+import type { RequestSlot } from '../../../platform/ports/evidence-sources.ts';
+import { getUsualShare, hasUnusualFailures, minFailures, type RequestCount } from '../slots.ts';
+import type { HealthChecks } from './routes.ts';
+
+/** An answer is far slower than usual if it takes `factor` times as long as nine in ten did, and `minSeconds`. */
+const slowness = { usualPart: 0.9, factor: 4, minSeconds: 0.25, minRequests: 20 };
+/** Limits the size of the stored record. */
+const maxRoutes = 20;
+
+/** The requests to one route in one slot. The route is empty if the metric has none. */
+export type RouteSlot = RequestSlot & { route: string };
+
+const Usual = z.object({ usualShare: z.number(), usualRate: z.number() });
+
+/** What a metric showed before the fix. */
+export const RouteBaseline = z.object({
+  /** The routes that failed, each with its number of failures. */
+  failedRoutes: z.array(z.tuple([z.string(), z.number()])),
+  /** From how many seconds on an answer of each route is a failure. */
+  slowSeconds: z.array(z.tuple([z.string(), z.number()])),
+  failed: Usual,
+  others: Usual,
+});
+export type RouteBaseline = z.infer<typeof RouteBaseline>;
+
+/** The two parts of a metric's requests. */
+export type RouteGroup = 'failed' | 'others';
+
+const groupByRoute = (slots: readonly RouteSlot[]) => Map.groupBy(slots, ({ route }) => route);
+const add = (slots: readonly RequestCount[]) => ({
+  total: sum(slots.map(({ total }) => total)),
+  failed: sum(slots.map(({ failed }) => failed)),
+});
+
+/** Adds up the routes of each slot, and returns the slots in order. */
+export const mergeSlots = (slots: readonly RequestCount[]): RequestCount[] =>
+  [...Map.groupBy(slots, ({ to }) => to)]
+    .map(([to, same]) => ({ from: same[0]?.from ?? to, to, ...add(same) }))
+    .sort((a, b) => a.to - b.to);
+
+/** Compares the time just before the fix with the usual one. */
+export function findBaseline(
+  usual: readonly RouteSlot[],
+  before: readonly RouteSlot[],
+  checks: HealthChecks,
+): RouteBaseline {
+  const slowSeconds = [...groupByRoute(usual)]
+    .sort(([, a], [, b]) => add(b).total - add(a).total)
+    .flatMap(([route, slots]) => findSlowSeconds(slots).map((seconds): [string, number] => [route, seconds]))
+    .slice(0, maxRoutes);
+  const timed = failSlowAnswers(usual, slowSeconds);
+  const usualByRoute = groupByRoute(timed);
+  const failures = [...groupByRoute(failSlowAnswers(before, slowSeconds))]
+    .filter(([route]) => !checks.includes(route))
+    .map(([route, slots]): [string, number] => {
+      const usualShare = getUsualShare(add(usualByRoute.get(route) ?? []));
+      return [route, add(mergeSlots(slots).filter((slot) => hasUnusualFailures(slot, usualShare))).failed];
+    })
+    .sort(([, a], [, b]) => b - a);
+  // A stray failure on a busy route must not let that route's successes hide the one that really fails.
+  const least = Math.min(minFailures, failures[0]?.[1] ?? 0);
+  const failedRoutes = failures.filter(([, failed]) => failed > 0 && failed >= least).slice(0, maxRoutes);
+  function getUsual(group: RouteGroup) {
+    const slots = countGroup(timed, group, failedRoutes, checks);
+    const seconds = sum(slots.map(({ from, to }) => to - from));
+    return { usualShare: getUsualShare(add(slots)), usualRate: seconds && add(slots).total / seconds };
+  }
+  return { failedRoutes, slowSeconds, failed: getUsual('failed'), others: getUsual('others') };
+}
+
+/** Returns the bound of the histogram from which a route's answers are far slower than in these slots, if it has one. */
+function findSlowSeconds(slots: readonly RouteSlot[]): number[] {
+  const { total } = add(slots);
+  const bounds = [...new Set(slots.flatMap(({ slowerThan = [] }) => slowerThan.map(([seconds]) => seconds)))];
+  bounds.sort((a, b) => a - b);
+  const usual = bounds.find(
+    (bound) => sum(slots.map((slot) => countSlower(slot, bound))) <= (1 - slowness.usualPart) * total,
+  );
+  if (total < slowness.minRequests || usual === undefined) return [];
+  return bounds.filter((bound) => bound >= Math.max(slowness.minSeconds, slowness.factor * usual)).slice(0, 1);
+}
+
+const countSlower = ({ slowerThan = [] }: RouteSlot, bound = Infinity): number =>
+  Math.max(0, ...slowerThan.filter(([seconds]) => seconds >= bound).map(([, requests]) => requests));
+
+/** Counts slow answers as failures. An error can be slow too, so the larger of the two numbers counts. */
+export function failSlowAnswers(slots: readonly RouteSlot[], slowSeconds: RouteBaseline['slowSeconds']): RouteSlot[] {
+  const bounds = new Map(slowSeconds);
+  return slots.map((slot) => {
+    const slow = Math.min(slot.total, countSlower(slot, bounds.get(slot.route)));
+    return { ...slot, failed: Math.max(slot.failed, slow) };
+  });
+}
+
+/** Counts one group of routes in each slot. */
+export function countGroup(
+  slots: readonly RouteSlot[],
+  group: RouteGroup,
+  failedRoutes: RouteBaseline['failedRoutes'],
+  checks: HealthChecks,
+): RequestCount[] {
+  const failed = new Map(failedRoutes);
+  return mergeSlots(
+    slots.map((slot) => {
+      const { from, to, route } = slot;
+      if (failed.has(route) !== (group === 'failed')) return { from, to, total: 0, failed: 0 };
+      // Users may request a probed path too, such as `/`. What the checks cannot explain is theirs.
+      const checked = checks.includes(route) ? checks.getMaxCount(to - from) : 0;
+      return { from, to, total: Math.max(0, slot.total - checked), failed: Math.max(0, slot.failed - checked) };
+    }),
+  );
+}
+
+/** Whether these routes had most of the failures before the fix. */
+export function hadMostFailures(routes: readonly string[], { failedRoutes }: RouteBaseline): boolean {
+  return sum(failedRoutes.map(([route, failed]) => (routes.includes(route) ? failed : -failed))) > 0;
+}
