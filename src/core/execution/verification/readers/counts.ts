@@ -27,9 +27,9 @@ import {
 } from './round.ts';
 import {
   countGroup,
+  dropUntelling,
   failSlowAnswers,
   findBaseline,
-  hadMostFailures,
   RouteBaseline,
   type RouteGroup,
   type RouteSlot,
@@ -182,11 +182,9 @@ function measureSince(
     const earlier = selectBefore(previous, period.from);
     const canFallSilent = relation !== 'control' && group === getGroups(counter)[0];
     const silence = canFallSilent ? describeSilence(formatGroup(workload, counter, group)) : undefined;
-    // While the routes that failed most hang, the successes of a load balancer's checks on another one prove nothing.
-    const areAnswered = group === 'others' || hadMostFailures(answeredRoutes, baseline);
     function measure(counted: readonly RouteSlot[]): Measurement[] {
       const counts = countGroup(counted, group, failedRoutes, checks);
-      const telling = counts.map((item) => (areAnswered || item.failed > 0 ? item : { ...item, total: 0 }));
+      const telling = group === 'failed' ? dropUntelling(counts, baseline, answeredRoutes, checks) : counts;
       return measureRequests(earlier, telling, { ...baseline[group], silence });
     }
     const byErrors = measure(slots);

@@ -7,6 +7,8 @@ import type { HealthChecks } from './routes.ts';
 
 /** An answer is far slower than usual if it takes `factor` times as long as nine in ten did, and `minSeconds`. */
 const slowness = { usualPart: 0.9, factor: 4, minSeconds: 0.25, minRequests: 20 };
+/** Usual traffic of this many times the health checks does not fall to their level by chance. */
+const usualTrafficFactor = 2;
 /** Limits the size of the stored record. */
 const maxRoutes = 20;
 
@@ -36,7 +38,7 @@ const add = (slots: readonly RequestCount[]) => ({
 });
 
 /** Adds up the routes of each slot, and returns the slots in order. */
-export const mergeSlots = (slots: readonly RequestCount[]): RequestCount[] =>
+const mergeSlots = (slots: readonly RequestCount[]): RequestCount[] =>
   [...Map.groupBy(slots, ({ to }) => to)]
     .map(([to, same]) => ({ from: same[0]?.from ?? to, to, ...add(same) }))
     .sort((a, b) => a.to - b.to);
@@ -114,7 +116,23 @@ export function countGroup(
   );
 }
 
-/** Whether these routes had most of the failures before the fix. */
-export function hadMostFailures(routes: readonly string[], { failedRoutes }: RouteBaseline): boolean {
-  return sum(failedRoutes.map(([route, failed]) => (routes.includes(route) ? failed : -failed))) > 0;
+/**
+ * Leaves out the successes of the failed routes that may be only health checks. A request that hangs is not counted,
+ * and a metric tells neither a load balancer from a user nor, without routes, the kubelet.
+ *
+ * @param answeredRoutes - The failed routes that have had a request since the fix.
+ */
+export function dropUntelling(
+  counts: readonly RequestCount[],
+  { failedRoutes, failed: { usualRate } }: RouteBaseline,
+  answeredRoutes: readonly string[],
+  checks: HealthChecks,
+): RequestCount[] {
+  const areMostAnswered = sum(failedRoutes.map(([route, n]) => (answeredRoutes.includes(route) ? n : -n))) > 0;
+  return counts.map((count) => {
+    const seconds = count.to - count.from;
+    const maxChecks = checks.getMaxCount(seconds);
+    const haveUsersGone = count.total <= maxChecks && usualRate * seconds > usualTrafficFactor * maxChecks;
+    return count.failed > 0 || (areMostAnswered && !haveUsersGone) ? count : { ...count, total: 0 };
+  });
 }

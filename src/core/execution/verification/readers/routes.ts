@@ -27,8 +27,9 @@ export function findHealthChecks(view: WorkloadView | undefined): HealthChecks {
   const pods = view ? [...view.pods, ...view.olderPods] : [];
   const probes = pods
     .flatMap(({ spec }) => spec.containers)
-    .flatMap(({ readinessProbe, livenessProbe, startupProbe }) => [readinessProbe, livenessProbe, startupProbe])
-    .flatMap((probe) => (probe?.httpGet || probe?.grpc ? probe : []));
+    .flatMap((container) => [container.readinessProbe, container.livenessProbe, container.startupProbe])
+    .filter((probe) => probe !== undefined)
+    .filter((probe) => probe.httpGet ?? probe.grpc);
   const paths = new Set([
     ...probes.flatMap(({ httpGet }) => (httpGet ? toRoute(httpGet.path ?? '/') : [])),
     ...pods.flatMap(({ metadata }) => metadata.annotations?.['prometheus.io/path'] ?? []),

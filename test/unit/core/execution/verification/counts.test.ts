@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { toMillis } from '../../../../../src/contracts/common/time.ts';
+import { isStillMeasured } from '../../../../../src/contracts/remediation/verification.ts';
 import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
-import { ranAt, runToVerdict, type Shop } from './fixtures.ts';
+import { ranAt, type Shop, shop, startFix, toMoment } from './fixtures.ts';
 
 const fixSecond = toMillis(ranAt) / 1000;
 
@@ -19,8 +20,11 @@ async function verify(before: Traffic, after: Traffic, stepSeconds = 0): Promise
       stepSeconds,
     ),
   };
-  const { verdict, next } = await runToVerdict(() => ({ source }), { before: { ready: 2, source } });
-  return `${verdict}: ${next}`;
+  const { check } = await startFix({ before: { ready: 2, source } });
+  for (let seconds = 10; ; seconds += 20) {
+    const verification = await check(toMoment(shop({ source }), seconds));
+    if (!isStillMeasured(verification) || seconds > 1200) return verification.verdict;
+  }
 }
 
 const steady =
@@ -31,18 +35,18 @@ const step =
   (second) => [50, second < at ? first : then];
 
 test.for<[string, Traffic, Traffic, string]>([
-  ['failures fade over minutes', steady(0.6), (second) => [50, Math.max(0, 0.6 - second / 250)], 'recovered: close'],
-  ['a peak of traffic ends', steady(0.3, 2000), steady(0), 'recovered: close'],
-  ['only health checks still arrive', steady(0.3), steady(0, 0.3), 'inconclusive: close'],
-  ['more traffic dilutes the failures', steady(0.05), steady(0.025, 100), 'better: close'],
-  ['a small share multiplies', steady(0.04), steady(0.18), 'worse: roll_back'],
-  ['the fault was at its worst just before the fix', step(0.1, -30, 1), steady(0.5), 'worse: confirm'],
-  ['the fault had eased before the fix', step(0.9, -90, 0.05), steady(0.4), 'no_effect: roll_back'],
+  ['failures fade over minutes', steady(0.6), (second) => [50, Math.max(0, 0.6 - second / 250)], 'still_failing'],
+  ['a peak of traffic ends', steady(0.3, 2000), steady(0), 'recovered'],
+  ['only health checks still arrive', steady(0.3), steady(0, 0.2), 'unverified'],
+  ['more traffic dilutes the failures', steady(0.05), steady(0.025, 100), 'still_failing'],
+  ['a small share multiplies', steady(0.04), steady(0.18), 'worse'],
+  ['the fault was at its worst just before the fix', step(0.1, -30, 1), steady(0.5), 'worse'],
+  ['the fault had eased before the fix', step(0.9, -90, 0.05), steady(0.4), 'still_failing'],
   [
     'a pause is longer than one that filled no count',
     (second) => [50, second > -178 && second < -128 ? 0 : 0.6],
     step(0, 80, 0.6),
-    'no_effect: confirm',
+    'still_failing',
   ],
 ])('the verdict if %s', async ([, before, after, expected]) => {
   expect(await verify(before, after)).toBe(expected);
@@ -56,6 +60,6 @@ test.for([
   'counts of $stepSeconds s do not hide that a fault returns every $cycle s',
   async ({ stepSeconds, cycle, phase }) => {
     const bursts: Traffic = (second) => [50, (second + 10 * cycle + phase) % cycle < 20 ? 0.6 : 0];
-    expect(await verify(bursts, bursts, stepSeconds)).toMatch(/^no_effect/);
+    expect(await verify(bursts, bursts, stepSeconds)).toBe('still_failing');
   },
 );
