@@ -1,3 +1,4 @@
+import type { DecisionInputs } from './decision-dialog.tsx';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -63,7 +64,7 @@ export function DecisionButtons({
   const client = useQueryClient();
   const { notify } = useNotifications();
   const decision = useMutation({
-    mutationFn: ({ draft, reason, runAt }: { draft: DecisionDraft; reason: string; runAt: string | undefined }) =>
+    mutationFn: ({ draft, inputs }: { draft: DecisionDraft; inputs: DecisionInputs }) =>
       api.call('submit-decision', {
         params: { approvalRequest: draft.approvalRequest.name },
         idempotencyKey: draft.idempotencyKey,
@@ -71,10 +72,9 @@ export function DecisionButtons({
           ...toDecisionFields(draft.verdict),
           planHash: draft.approvalRequest.planHash,
           seenComments: countComments(draft.approvalRequest),
-          runAt,
+          ...inputs,
           // The dialog submits an approval only once each change is confirmed.
           ...(draft.verdict === 'approved' && listUnconfirmed(draft.approvalRequest).length > 0 && { confirm: true }),
-          ...(reason !== '' && { reason }),
           ...(link !== undefined && { link }),
         },
       }),
@@ -146,7 +146,7 @@ export function DecisionButtons({
             busy={decision.isPending}
             blocked={staleness !== undefined}
             errorAlert={(staleness || decision.error) && <DecisionError staleness={staleness} error={decision.error} />}
-            onDecide={(reason, runAt) => decision.mutate({ draft: dialog, reason, runAt })}
+            onDecide={(inputs) => decision.mutate({ draft: dialog, inputs })}
             onClose={() => setDialog(undefined)}
           />
         </Suspense>

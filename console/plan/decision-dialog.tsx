@@ -8,12 +8,15 @@ import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
-import { type ApprovalDetails, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
+import { type ApprovalDetails, type DecisionRequest, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { DecisionView } from './decision-view.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
+
+/** What an approver enters besides the verdict. */
+export type DecisionInputs = Pick<DecisionRequest, 'reason' | 'runAt' | 'askBeforeRollback'>;
 
 interface DialogProps {
   approvalRequest: ApprovalDetails;
@@ -22,7 +25,7 @@ interface DialogProps {
   /** Disables submission because the plan has changed, or a teammate has commented. */
   blocked: boolean;
   errorAlert: ReactNode;
-  onDecide(reason: string, runAt: string | undefined): void;
+  onDecide(inputs: DecisionInputs): void;
   onClose(): void;
 }
 const maxReasonLength = 2000;
@@ -40,6 +43,8 @@ export function DecisionDialog({
   const [reason, setReason] = useState('');
   const [submitted, setSubmitted] = useState(false);
   const [startTime, setStartTime] = useState<string>();
+  const [isAskedFirst, setAskedFirst] = useState(false);
+  const isPlanApproval = verdict === 'approved' && approvalRequest.kind === 'plan_approval';
   const runAt = parseInstant(startTime);
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
   const labels = getVerdictLabels(approvalRequest, verdict);
@@ -49,7 +54,8 @@ export function DecisionDialog({
   const isUnconfirmed = toConfirm.some((text) => !confirmed.includes(text));
   const decide = () => {
     setSubmitted(true);
-    if (!tooLong && !isBadTime && !isUnconfirmed) onDecide(reason.trim(), runAt);
+    if (tooLong || isBadTime || isUnconfirmed) return;
+    onDecide({ reason: reason.trim() || undefined, runAt, askBeforeRollback: isAskedFirst || undefined });
   };
   return (
     <Modal visible onDismiss={onClose} header={labels.title} closeAriaLabel="Close" size="x-large">
@@ -93,7 +99,16 @@ export function DecisionDialog({
         >
           <Textarea value={reason} onChange={({ detail }) => setReason(detail.value)} rows={2} />
         </FormField>
-        {verdict === 'approved' && approvalRequest.kind === 'plan_approval' && (
+        {isPlanApproval && approvalRequest.plan.rollback !== undefined && !approvalRequest.askBeforeRollback && (
+          <Checkbox
+            checked={isAskedFirst}
+            description="Otherwise, Mendgate rolls the plan back if it makes things worse or a step fails."
+            onChange={({ detail }) => setAskedFirst(detail.checked)}
+          >
+            Ask before a rollback
+          </Checkbox>
+        )}
+        {isPlanApproval && (
           <StartTime
             schedule={approvalRequest.schedule}
             value={startTime}

@@ -32,8 +32,7 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, Verdi
 export function getVerdictLabels({ confirmation, plan }: ApprovalDetails, verdict: Verdict): VerdictLabels {
   if (confirmation === undefined && verdict === 'approved' && hasVerification(plan)) {
     const { approved } = verdictLabels;
-    const rollback = plan.rollback === undefined ? '' : ', and rolls back what it can if the fix fails';
-    return { ...approved, description: `${approved.description} It then checks the result${rollback}.` };
+    return { ...approved, description: `${approved.description} It then checks the result.` };
   }
   if (confirmation === undefined) return verdictLabels[verdict === 'approved' ? verdict : 'rejected'];
   const { label } = { ...confirmation, kept: confirmation.expired, skipped: skipChoice }[verdict];

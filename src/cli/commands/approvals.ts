@@ -37,6 +37,7 @@ interface DecisionOptions {
   before?: string;
   keepChanges?: boolean;
   skipStep?: boolean;
+  askBeforeRollback?: boolean;
   confirm?: boolean;
   seenComments?: string;
 }
@@ -169,6 +170,7 @@ export const approveCommand = defineCommand({
       '--seen-comments <count>',
       'How many comments, questions and answers you have read, which --yes needs if there are any',
     ).conflicts('all'),
+    new Option('--ask-before-rollback', 'Ask before a rollback, even if the plan makes things worse or a step fails'),
     new Option('--skip-step', 'At a checkpoint, continue without running the step').conflicts(['all', 'at']),
   ],
   examples: [
@@ -212,7 +214,7 @@ async function decide(
   session: Session,
   verdict: Verdict,
   ids: string[],
-  { all = false, reason, at, before, keepChanges, skipStep, confirm, seenComments }: DecisionOptions,
+  { all = false, reason, at, before, keepChanges, skipStep, askBeforeRollback, confirm, seenComments }: DecisionOptions,
 ) {
   const { client, format, commandPrefix } = session;
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
@@ -249,6 +251,7 @@ async function decide(
         reason,
         keepChanges,
         skipStep,
+        askBeforeRollback,
         confirm: confirm || isAsked || undefined,
         runAt: runAt?.toISOString(),
         runBefore: runBefore?.toISOString(),

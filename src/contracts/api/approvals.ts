@@ -58,6 +58,8 @@ export const DecisionRequest = z
     keepChanges: z.boolean().optional(),
     /** With an approval at a checkpoint, continues the plan without that step. */
     skipStep: z.boolean().optional(),
+    /** With an approval of a plan, makes Mendgate ask before it rolls that plan back. One approver's choice is enough. */
+    askBeforeRollback: z.boolean().optional(),
     /** With an approval, confirms each item of the plan's `toConfirm`. A plan that has any cannot be approved without it. */
     confirm: z.boolean().optional(),
     /** The `comments.count` plus `questionsAndAnswers` of the request as it was reviewed. An approval is refused if there are more. */
@@ -82,6 +84,10 @@ export const DecisionRequest = z
   .refine(({ verdict, skipStep }) => !skipStep || verdict === 'approved', {
     path: ['skipStep'],
     message: 'only an approval can skip a step',
+  })
+  .refine(({ verdict, askBeforeRollback }) => !askBeforeRollback || verdict === 'approved', {
+    path: ['askBeforeRollback'],
+    message: 'only an approval can have this condition',
   })
   .refine(({ runAt, runBefore }) => runBefore === undefined || runAt !== undefined, {
     path: ['runBefore'],

@@ -84,6 +84,8 @@ export const RecoverySettings = z.strictObject({
   watchSeconds: z.int().min(0).max(86400).optional(),
   /** Whether Mendgate sends [its own requests](../guides/service-probes.md#verify-a-fix-with-requests) to verify a fix (default true). */
   sendRequests: z.boolean().optional(),
+  /** Whether Mendgate asks before every rollback, even after a fix has made things worse or a step has failed. */
+  askBeforeRollback: z.boolean().optional(),
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
 nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');

@@ -53,6 +53,7 @@ export function describeRequest(context: PlanContext, readers: Readers, getName 
     ...question,
     ...toEntries('Taken by', takers, { level: 'info' }),
     ...describeQuorum(context),
+    ...toEntries('Rollback', context.askBeforeRollback && 'Mendgate asks first, even if the plan makes things worse.'),
     ...toEntries('Timing', describeTiming(context).join(' '), { isBackground: true }),
     ...toEntries('Approval is blocked', context.blocker, { level: 'error' }),
   ];

@@ -346,6 +346,8 @@ export const ApprovalRequest = z.strictObject({
   /** How many levels of the escalation chain have been asked. */
   escalationLevel: z.int().min(1).optional(),
   schedule: Schedule.optional(),
+  /** Set if Mendgate must ask before it rolls the plan back, because an approver or the `recovery` setting says so. */
+  askBeforeRollback: z.literal(true).optional(),
   /** Set if the rejection chose to stop and keep the changes. */
   keepsChanges: z.boolean().optional(),
   /** Set at a checkpoint whose step can be skipped: how many approvers that needs. */

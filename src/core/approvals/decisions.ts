@@ -191,6 +191,12 @@ export function applyDecision(options: {
       'this request does not offer to stop and keep the changes',
       'Approve it or reject it.',
     );
+  if (request.askBeforeRollback && approvalRequest.kind !== 'plan_approval')
+    throw new MendgateError(
+      'InvalidInput',
+      'this plan has already started, so the conditions of its rollback cannot change',
+      'Answer the request without that option.',
+    );
   if (stopped) assertChangesNothing(approvalRequest, request);
   if (request.verdict === 'approved' && approvalRequest.approvals.includes(user.id))
     throw new MendgateError(
@@ -216,6 +222,7 @@ export function applyDecision(options: {
       approvals,
       ...(schedule && { schedule }),
       ...(request.keepChanges && { keepsChanges: true }),
+      ...(request.askBeforeRollback && { askBeforeRollback: true }),
       ...getNextStatus(request, approvals.length, approvalRequest),
     },
     decision,

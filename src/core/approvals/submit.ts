@@ -164,6 +164,7 @@ export async function submitDecision(
             reason: request.reason ?? '',
             ...(request.keepChanges && { keepChanges: true }),
             ...(request.skipStep && { skipStep: true }),
+            ...(request.askBeforeRollback && { askBeforeRollback: true }),
             ...(request.confirm && { confirmed: proposal.value.plan.toConfirm ?? [] }),
             ...(isAlone && { singleApprover: true }),
             ...decided.approvalRequest.schedule,

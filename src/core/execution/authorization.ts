@@ -88,8 +88,8 @@ export async function findRunbookLapse(store: Store, proposal: Proposal): Promis
 }
 
 /**
- * Checks that a rollback may run: an approver asked for it, or the plan's approval still counts. The policy is not
- * evaluated, because the failure that causes a rollback also suspends autonomy.
+ * Checks that a rollback may run: an approver asked for it, or the plan's approval still counts and covers it. The
+ * policy is not evaluated, because the failure that causes a rollback also suspends autonomy.
  */
 export async function findRollbackLapse(ports: LapsePorts, proposal: Proposal): Promise<Lapse | undefined> {
   const { store } = ports;
@@ -102,9 +102,18 @@ export async function findRollbackLapse(ports: LapsePorts, proposal: Proposal): 
   const lost = await findLostLock(store, proposal);
   if (lost !== undefined) return { message: `another plan has since run on ${lost.kind} ${lost.name}` };
   if (stopRequest?.type !== 'roll_back')
-    return (await findApprovalLapse(ports, proposal)) ?? findRunbookLapse(store, proposal);
+    return (
+ (await findApprovalLapse(ports, proposal)) ?? (await findRunbookLapse(store, proposal)) ?? findWishToBeAsked(ports, proposal));
   const message = await findStopRequestLapse(store, proposal, stopRequest);
   return message === undefined ? findRunbookLapse(store, proposal) : { message };
+}
+
+/** The setting is read again, because it also covers a plan that was approved earlier or automatically. */
+async function findWishToBeAsked({ store, settings }: LapsePorts, proposal: Proposal): Promise<Lapse | undefined> {
+  if ((await settings.read(proposal.tenant, 'recovery')).value.askBeforeRollback)
+    return { message: 'the setting recovery.askBeforeRollback is on' };
+  const approval = await loadRequest(store, proposal, undefined);
+  return approval?.askBeforeRollback && { message: 'the plan was approved on the condition that Mendgate asks first' };
 }
 
 /** Asks whether a plan that was stopped before a step continues. `index` is the step's position, from 0. */

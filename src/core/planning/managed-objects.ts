@@ -78,7 +78,7 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
     }),
     ...(inGit.length > 0 &&
       plan.rollback !== undefined && {
-        rollback: 'If the change does not help, you are asked whether to revert it in Git.',
+        rollback: 'If the change makes things worse, you are asked whether to revert it in Git.',
       }),
   };
 }

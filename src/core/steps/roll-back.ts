@@ -61,10 +61,11 @@ export const rollBack = defineStep({
       return commit<Output>(store, { tenant, incident }, async () => {
         const latest = await loadRemediationContext(store, input);
         const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
-        const message = `The rollback is paused, because ${result.lapse.message}. It was started after: ${cause.replace(/\.$/, '')}.`;
+        const chatMessage = `Roll back the change? The rollback is paused, because ${result.lapse.message}.`;
+        const question = { ...askToRollBack(`${chatMessage} ${toSentence(cause)}`), chatMessage };
         return {
           output: { verdict: 'confirm' },
-          writes: await buildInterruption(store, latest, now, askToRollBack(message)),
+          writes: await buildInterruption(store, latest, now, question),
         };
       });
     const hasRemainingChanges = (await listRemainingChanges(store, proposal)).length > 0;

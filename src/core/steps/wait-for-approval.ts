@@ -65,6 +65,7 @@ export const waitForApproval = defineStep({
         );
         const workflow = (await ports.settings.read(tenant, 'workflow')).value;
         const quorum = workflow.approvals?.[proposal.plan.action.risk] ?? 1;
+        const { askBeforeRollback } = (await ports.settings.read(tenant, 'recovery')).value;
         const approvalRequest: ApprovalRequest = {
           id,
           kind: 'plan_approval',
@@ -86,6 +87,7 @@ export const waitForApproval = defineStep({
           encryptedToken,
           acknowledged: false,
           ...(userSteps && { userSteps }),
+          ...(askBeforeRollback && !confirmation && !userSteps && proposal.plan.rollback && { askBeforeRollback }),
           ...(isSuggestion && { kind: 'suggestion', requiredApprovals: 1 }),
           ...(confirmation && { kind: 'confirmation', confirmation }),
           // The plan already has its approvals, so one approver can answer.
