@@ -10,7 +10,7 @@ import { InlineText } from '../components/untrusted-text.tsx';
 
 const hints: Partial<Record<Control['type'], string>> = {
   roll_back:
-    'Mendgate rolls back its own reversible steps without another approval, and shows you the undo of any step that a user ran. The incident is then yours.',
+    'Mendgate rolls back its own reversible steps without another approval, and shows you the undo of any step that a user ran. It checks whether that restores the service, and the incident is then yours.',
   keep: 'The change stays in place. If the service looks healthy, the incident ends under that name. Otherwise, the fix is "Not verified", and the incident is yours.',
   undo: 'Mendgate prepares a plan that restores the earlier values. It waits for a user, and replaces any pending plan.',
 };

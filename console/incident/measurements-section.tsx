@@ -9,6 +9,7 @@ import {
   type MeasurementRow,
   maxSummaryRows,
 } from '../../src/contracts/remediation/measurement-rows.ts';
+import { getMeasuredTitle } from '../../src/contracts/remediation/verification.ts';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -26,7 +27,8 @@ export function MeasurementsSection({ details }: { details: IncidentDetails }): 
   const [latest, ...earlier] = Object.entries(details.verifications ?? {})
     .map(([id, verification]) => ({
       id,
-      title: toDisplayLine(details.proposals.find((proposal) => proposal.id === id)?.plan.title ?? id),
+      title: toDisplayLine(getMeasuredTitle(id, details.proposals)),
+      change: verification.isRollback ? 'rollback' : 'fix',
       rows: listMeasurementRows(verification),
     }))
     .filter(({ rows }) => rows.length > 0)
@@ -34,17 +36,25 @@ export function MeasurementsSection({ details }: { details: IncidentDetails }): 
   if (latest === undefined) return null;
   return (
     <Section title="What was measured" description={latest.title}>
-      <MeasurementTable key={latest.id} title={latest.title} rows={latest.rows} />
-      {earlier.map(({ id, title, rows }) => (
-        <LazyDetails key={id} title={`Earlier fix: ${title}`}>
-          {() => <MeasurementTable title={title} rows={rows} />}
+      <MeasurementTable key={latest.id} {...latest} />
+      {earlier.map((table) => (
+        <LazyDetails key={table.id} title={`Earlier fix: ${table.title}`}>
+          {() => <MeasurementTable {...table} />}
         </LazyDetails>
       ))}
     </Section>
   );
 }
 
-function MeasurementTable({ title, rows }: { title: string; rows: MeasurementRow[] }): ReactNode {
+function MeasurementTable({
+  title,
+  change,
+  rows,
+}: {
+  title: string;
+  change: string;
+  rows: MeasurementRow[];
+}): ReactNode {
   const [isExpanded, setExpanded] = useState(false);
   const shown = isExpanded ? rows : rows.slice(0, maxSummaryRows);
   return (
@@ -53,8 +63,8 @@ function MeasurementTable({ title, rows }: { title: string; rows: MeasurementRow
         <thead>
           <tr>
             <th scope="col">Indicator</th>
-            <th scope="col">Before the fix</th>
-            <th scope="col">After the fix</th>
+            <th scope="col">Before the {change}</th>
+            <th scope="col">After the {change}</th>
           </tr>
         </thead>
         <tbody>

@@ -1,4 +1,3 @@
-import type { DecisionInputs } from './decision-dialog.tsx';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -18,6 +17,7 @@ import { useNotifications } from '../app/notifications.tsx';
 import { Message } from '../components/untrusted-text.tsx';
 import { PlanForm } from '../review/forms.ts';
 import { toDisplayLine } from '../view-models/text.ts';
+import type { DecisionInputs } from './decision-dialog.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
 const DecisionDialog = lazy(() =>

@@ -249,5 +249,5 @@ async function stopExecutions(
   for (const { value } of parseList(schemas.incident, selectType(items, schemas.incident)))
     await stopExecution('investigation', value.investigation?.execution ?? incident);
   for (const { value } of parseList(schemas.remediation, selectType(items, schemas.remediation)))
-    await stopExecution('remediation', value.execution ?? value.id);
+    await stopExecution('remediation', value.id);
 }

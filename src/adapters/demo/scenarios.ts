@@ -211,7 +211,7 @@ export const scenarios = {
     },
     crashLooping('cart'),
   ),
-  /** `search` leaks memory. Raising the limit does not help, so each attempt is rolled back. */
+  /** `search` leaks memory. Raising the limit does not help, so each attempt is still failing. */
   'demo-leak': buildShopScenario(
     {
       ...search,

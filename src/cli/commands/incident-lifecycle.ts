@@ -94,7 +94,7 @@ export const lifecycleCommands = [
   }),
   defineCommand({
     usage: 'rollback <id> [plan]',
-    description: 'Roll back a plan that is not verified yet',
+    description: 'Roll back a plan that is being verified',
     arguments: planArgument,
     options: [createReasonOption()],
     examples: ['incidents rollback 01KJM6Q8Z3T4'],

@@ -20,6 +20,7 @@ import {
 } from '../../contracts/incidents/overview.ts';
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
+import { getRollbackId } from '../../contracts/remediation/verification.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatTarget, listDetailBlocks, listFindingBlocks } from './finding.ts';
@@ -105,13 +106,14 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
 /** While another plan waits to start, the measurements of the last one would be taken for its own. */
 function findLatestVerification({ remediations, verifications = {} }: IncidentDetails) {
   const open = remediations.find(({ status }) => status !== 'ended');
-  return open ? verifications[open.proposal] : Object.values(verifications).at(-1);
+  if (open === undefined) return Object.values(verifications).at(-1);
+  return verifications[getRollbackId(open.proposal)] ?? verifications[open.proposal];
 }
 
 /** Shows the first plan that has not ended, or else one whose change is in effect or is left to the user. */
 function layOutCurrentPlan(details: IncidentDetails, options: FormatOptions): { plans: Plan[]; blocks: Block[] } {
   const undone = details.remediations.flatMap(({ source, outcome }) =>
-    source.type === 'undo' && outcome === 'unverified' ? source.proposal : [],
+    source.type === 'undo' && outcome === 'undone' ? source.proposal : [],
   );
   const current = details.remediations.filter(
     ({ id, proposal }) => details.incident.remediations.includes(id) && !undone.includes(proposal),
@@ -225,7 +227,9 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
     joinBlocks([
       ...listPlanBlocks(plan.context, options).filter(({ name }) => !repeated.includes(name)),
       ...listOperationBlocks(plan.operations, options),
-      ...listMeasurementBlocks(details.verifications?.[proposal], options),
+      ...[proposal, getRollbackId(proposal)].flatMap((id) =>
+        listMeasurementBlocks(details.verifications?.[id], options),
+      ),
     ]),
     plan.request ? formatChoices(plan.request, commandPrefix) : '',
   ];

@@ -1,12 +1,12 @@
 import { verdictLabels } from '../../contracts/incidents/lifecycle.ts';
 import { listMeasurementRows, maxSummaryRows } from '../../contracts/remediation/measurement-rows.ts';
-import type { Assessment, RecoveryEvidence } from '../../contracts/remediation/verification.ts';
+import type { Assessment, RecoveryEvidence, VerificationView } from '../../contracts/remediation/verification.ts';
 import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
 import { type Block, type FormatOptions, joinBlocks, toBlocks } from './screen.ts';
 
 /** Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed. */
 export function listMeasurementBlocks(
-  evidence: (RecoveryEvidence & Assessment) | undefined,
+  evidence: (RecoveryEvidence & Assessment & Pick<VerificationView, 'isRollback'>) | undefined,
   options: FormatOptions,
 ): Block[] {
   const rows = evidence ? listMeasurementRows(evidence) : [];
@@ -17,7 +17,7 @@ export function listMeasurementBlocks(
   if (rows.length > shown.length) lines.push(`(${rows.length - shown.length} more with --verbose)`);
   // The overview explains any other verdict, but not what a recovery rests on.
   if (evidence?.verdict === 'recovered') lines.push(evidence.message);
-  return toBlocks('Measured', lines, options);
+  return toBlocks(evidence?.isRollback ? 'Rollback' : 'Measured', lines, options);
 }
 
 /** Formats the verdict that the measurements in an export give now, next to the one that was recorded. */

@@ -1,3 +1,4 @@
+import { undoActionId } from '../changes/revert.ts';
 import { toSentence } from '../common/text.ts';
 import { hasVerification } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
@@ -78,7 +79,7 @@ function listFixLimits(plan: Plan): Entry[] {
   // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
   const mitigation = remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause);
   return [
-    ...toEntries('Undoes a fix', plan.verification.type === 'none' && plan.solution, info),
+    ...toEntries('Undoes a fix', plan.action.id === undoActionId && plan.solution, info),
     ...toEntries('No verification', advice, warning),
     ...toEntries('Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason, info),
     ...(lastingFix

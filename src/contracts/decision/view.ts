@@ -1,4 +1,5 @@
 import { shortenRevision } from '../changes/commits.ts';
+import { undoActionId } from '../changes/revert.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { opinionLabel } from '../llm/opinion.ts';
 import type { Plan } from '../remediation/plan.ts';
@@ -63,7 +64,7 @@ export function describeDecision(
 function listReasons(context: PlanContext, readers: Readers): Entry[] {
   const { plan, severity, earlierAttempts } = context;
   // A channel gets no solution, because a solution can quote evidence. The solution of an undo is listed with the risks.
-  const showsSolution = readers !== 'channel' && plan.verification.type !== 'none' && getUserTask(context) !== 'undo';
+  const showsSolution = readers !== 'channel' && plan.action.id !== undoActionId && getUserTask(context) !== 'undo';
   return [
     ...describeUndoReason(context, readers),
     ...toEntries('Cause', describeCause(plan)),

@@ -143,6 +143,7 @@ export const planLabels = {
   recurred: label('recurred', 'warning', 'The problem returned while the fix was in effect'),
   read: label('read', 'info', 'The plan only read something, and the investigation continued with its output'),
   rolled_back: label('rolled back', 'warning', 'The fix was applied and then undone'),
+  undone: label('fix undone', 'info', 'The plan undid an earlier fix'),
   failed: label('failed', 'error', 'The plan could not be completed, or did not end the failure'),
   refused: label('refused', 'error', 'The plan did not pass the safety check, the dry run or the policy'),
   stopped: label('stopped', 'stopped', 'The kill switch stopped the plan'),

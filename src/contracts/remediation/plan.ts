@@ -168,8 +168,6 @@ export const VerificationSpec = z.discriminatedUnion('type', [
   RunbookVerification,
   // Nothing that Mendgate can read is known to be at fault, so only the alerts and their queries show the result.
   VerificationBase.extend({ type: z.literal('alerts') }),
-  // The plan is not meant to end a symptom.
-  VerificationBase.extend({ type: z.literal('none') }),
 ]);
 export type VerificationSpec = z.infer<typeof VerificationSpec>;
 
@@ -229,7 +227,7 @@ export const Plan = z.strictObject({
   strategy: StrategyChoice.optional(),
   /** The probability that this plan restores the resource. It is at most the confidence of the diagnosis, until it has a record. */
   confidence: z.number().min(0).max(1),
-  /** Set if it returns to a state that has worked. It then stays unless things get worse. */
+  /** Set if it returns to a state that has worked. It then stays although the service still fails. */
   isRestore: z.literal(true).optional(),
   reverses: ReversedChange.optional(),
   /**

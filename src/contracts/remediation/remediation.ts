@@ -21,13 +21,15 @@ export const RemediationOutcome = z.enum([
   'looks_healthy',
   // Executed and left in place, without evidence of either recovery or failure.
   'unverified',
-  // It did not end the incident, and stays because it helped or restored a state that has worked.
+  // It did not end the incident, and stays in effect.
   'kept',
   // The target was healthy again, but the problem returned with the fix in place.
   'recurred',
   // It only read something, and the investigation continues with the output.
   'read',
   'rolled_back',
+  // It was the undo of an earlier fix, and has run. Its verdict is in its reason.
+  'undone',
   'rejected',
   'expired',
   'withdrawn',
@@ -109,8 +111,6 @@ export const Remediation = z.strictObject({
   quietSince: Instant.optional(),
   /** The incident's `alertRevision` at the last verdict of a verification. That verdict covers no later alert. */
   verifiedRevision: z.int().optional(),
-  /** The workflow execution that took over for a late rollback. The first execution is named after the remediation. */
-  execution: z.string().optional(),
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;

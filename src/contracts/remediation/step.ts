@@ -33,10 +33,12 @@ const StepBase = z.strictObject({
   idempotent: z.boolean(),
   /** How long the step may stay pending, up to 14 days. Defaults to the `executionTimeoutSeconds` setting. */
   timeoutSeconds: z.int().min(1).max(1_209_600).optional(),
-  /** If set, a failed verification offers the rollback to a human instead of starting it. */
+  /** If set, the verdict "Worse" offers the rollback to a human instead of starting it. */
   confirmRollback: z.boolean().optional(),
   /** Set on a restart that loads an earlier step's change. It is rolled back after that change, to load the old value. */
   rollBackLast: z.boolean().optional(),
+  /** Set if the step is no part of the plan's own fix, and undoes this earlier proposal, which did not help. */
+  undoes: z.string().optional(),
 });
 
 /** Unlike a `FieldDiff`, it has the JSON Pointer that is sent in a patch, which selects a list element by its position. */
@@ -131,6 +133,10 @@ export const targetsCluster = ({ type }: PlanStep): boolean => type.startsWith('
 /** Lists a plan's patches, whether it applies them directly or through Git. */
 export const listPatches = ({ steps }: { steps: readonly PlanStep[] }): PatchStep[] =>
   steps.map(unwrapGitStep).filter((step) => step.type === 'kubernetes.patch');
+
+/** Lists the steps of a plan's own fix, without those that undo an earlier one. */
+export const listOwnSteps = ({ steps }: { steps: readonly PlanStep[] }): PlanStep[] =>
+  steps.filter(({ undoes }) => undoes === undefined);
 
 /** Whether a step creates its object, directly or through Git. */
 export const createsObject = (step: PlanStep): step is CreateStep | (GitStep & { equivalent: CreateStep }) =>

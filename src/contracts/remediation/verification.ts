@@ -131,6 +131,8 @@ export type WatchedWorkload = z.infer<typeof WatchedWorkload>;
 export const Verification = z.strictObject({
   ...RecoveryEvidence.shape,
   ...Assessment.shape,
+  /** Set if it measures a rollback or an undo. */
+  isRollback: z.literal(true).optional(),
   /** The Kubernetes objects just before execution, in their reader's own format. */
   baseline: Json,
   workloads: z.array(WatchedWorkload),
@@ -153,11 +155,20 @@ export type Verification = z.infer<typeof Verification>;
 export const VerificationView = z.strictObject({
   ...RecoveryEvidence.shape,
   ...Assessment.shape,
-  ...Verification.pick({ startedAt: true, checkedAt: true, recheckUntil: true, checks: true }).shape,
+  ...Verification.pick({ isRollback: true, startedAt: true, checkedAt: true, recheckUntil: true, checks: true }).shape,
   indicators: z.array(Indicator.omit({ state: true })),
 });
 export type VerificationView = z.infer<typeof VerificationView>;
 nameSchema({ VerificationView }, 'What was measured before and after a fix, and the verdict on it.');
+
+/** Returns the ID under which the verification of a proposal's rollback is kept, beside that of the proposal. */
+export const getRollbackId = (proposal: string): string => `${proposal}.rollback`;
+
+/** Returns the title of what the verification with this ID has measured. */
+export function getMeasuredTitle(id: string, proposals: readonly { id: string; plan: { title: string } }[]): string {
+  const proposal = proposals.find((item) => item.id === id || getRollbackId(item.id) === id);
+  return proposal === undefined ? id : `${proposal.id === id ? '' : 'Rollback: '}${proposal.plan.title}`;
+}
 
 /** An incident shows and exports this many verifications, which keeps it below Lambda's response limit of 6 MB. */
 export const maxVerificationViews = 10;
@@ -198,6 +209,13 @@ export function mayHaveHelped(
   const hasTakenEffect = rollout.effectAt !== undefined;
   return mayBeMasked(verification) || hasOtherFault || otherFix !== undefined || !hasTakenEffect;
 }
+
+/** Whether a fix is still failing and nothing speaks for it. One that restored a state that had worked is not useless. */
+export const isUseless = (
+  { isRestore }: { isRestore?: true | undefined },
+  verification: Verification | undefined,
+): boolean =>
+  verification?.verdict === 'still_failing' && !verification.isRollback && !isRestore && !mayHaveHelped(verification);
 
 /** A pod that crashes now and then is healthy in between, so the latest measurement alone does not tell. */
 function hasStayedGood(measurements: readonly Measurement[]): boolean {

@@ -90,7 +90,8 @@ export const canRollBack = (object: KubeObject, step: PatchStep): boolean =>
   passesPatchTests(object, step.inverse) &&
   step.inverse.every(({ op, path }) => op !== 'add' || !getValueAt(object, parsePointer(path) ?? []).found);
 
-const versionPath = '/metadata/resourceVersion';
+/** The field that a patch tests if nothing else proves that a field is absent. */
+export const versionPath = '/metadata/resourceVersion';
 
 /** Returns the inverse patch for an object that passes `canRollBack`. Only its version proves that some fields are absent. */
 export function guardRollback({ metadata: { resourceVersion } }: KubeObject, { inverse }: PatchStep): PatchOp[] {

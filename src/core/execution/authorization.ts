@@ -103,7 +103,10 @@ export async function findRollbackLapse(ports: LapsePorts, proposal: Proposal): 
   if (lost !== undefined) return { message: `another plan has since run on ${lost.kind} ${lost.name}` };
   if (stopRequest?.type !== 'roll_back')
     return (
- (await findApprovalLapse(ports, proposal)) ?? (await findRunbookLapse(store, proposal)) ?? findWishToBeAsked(ports, proposal));
+      (await findApprovalLapse(ports, proposal)) ??
+      (await findRunbookLapse(store, proposal)) ??
+      findWishToBeAsked(ports, proposal)
+    );
   const message = await findStopRequestLapse(store, proposal, stopRequest);
   return message === undefined ? findRunbookLapse(store, proposal) : { message };
 }

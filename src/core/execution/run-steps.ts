@@ -177,8 +177,8 @@ const askForResult = (record: OperationRecord): Confirmation => ({
   ...stopChoices,
 });
 
-/** How a rollback ended. `undone` has the result of each reverted step. */
-export type RollbackEnd = { verdict: 'ended'; undone: string[]; problem?: string };
+/** How a rollback ended. `undone` has the record of each reverted step, in the order in which they ran. */
+export type RollbackEnd = { verdict: 'ended'; undone: OperationRecord[]; problem?: string };
 
 /** The next steps to undo were run by a user, or are commands of a model. Mendgate never undoes those itself. */
 type UndoRequest = { verdict: 'ask_user'; confirmation: Omit<Confirmation, 'message'> };
@@ -213,7 +213,7 @@ export async function rollBackNextStep(
     // The target is unchanged, but the request that got no response may still be in flight.
     if (forward.outcome === 'unknown' && record.outcome === 'already_done')
       end.problem = `${formatStep(record)} was not observed but may still be applied, so check the resource`;
-    end.undone.push(record.message);
+    end.undone.push(record);
   }
   return end;
 }

@@ -58,7 +58,6 @@ export function buildEscalation(
     event: status,
     message: note,
     audience: 'approvers',
-    ...(outcome === 'rolled_back' && { alsoFor: outcome, message: 'The last fix was rolled back.' }),
     ...(!isNew && { users: [] }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });

@@ -3,7 +3,7 @@ import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { hasExecutableFix } from './relevant-findings.ts';
@@ -28,14 +28,6 @@ export async function buildRunbookFallback(
   const episode = await loadItem(store, schemas.episode, keys.episode(tenant, incident, ended.proposal));
   if (!proposal?.value.plan.strategy || !episode?.value.learned || !hasExecutableFix(stored.value)) return undefined;
   const writes = [await queueReconciliation(store, { tenant, incident, now })];
-  if (outcome === 'rolled_back')
-    writes.push(
-      queueAnnouncement(stored.value, ended.id, {
-        at: now,
-        event: outcome,
-        audience: 'approvers',
-      }),
-    );
   const reason = `runbook ${runbook.name} ${outcome === 'rejected' ? 'was rejected' : 'did not end the failure'}`;
   return combine(
     { writes },

@@ -38,9 +38,7 @@ export async function planFollowUp(
   { remediations, reason }: { remediations: readonly Remediation[]; reason: string },
   llm: LlmHandover | undefined,
 ): Promise<FollowUp | undefined> {
-  const hasNewState = remediations.some(
-    (item) => item.outcome === 'kept' && ['finding', 'report'].includes(item.source.type) && !awaitsOtherFault(item),
-  );
+  const hasNewState = (await Promise.all(remediations.map((item) => hasLeftNewState(store, item)))).includes(true);
   const hasObstacle = (await loadRefusedWrites(store, incident)).some(
     ({ at, message }) =>
       remediations.some(({ openedAt }) => openedAt <= at) && findFailedWebhook(message) !== undefined,
@@ -57,6 +55,15 @@ export async function planFollowUp(
   const attempt = Math.max(...spent.map((ending) => ending.attempt)) + 1;
   if (attempt > (await settings.read(incident.tenant, 'workflow')).value.maxAttempts) return undefined;
   return { attempt, reason: truncateText(reason, maxReasonLength) };
+}
+
+/** Whether a fix is still failing, and the incident is Mendgate's to fix. A user who asks for a runbook wants only that. */
+async function hasLeftNewState(store: Store, remediation: Remediation): Promise<boolean> {
+  const { tenant, incident, proposal, source, outcome } = remediation;
+  if (outcome !== 'kept' || awaitsOtherFault(remediation)) return false;
+  if (source.type !== 'runbook') return source.type === 'finding' || source.type === 'report';
+  const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
+  return stored?.value.plan.strategy !== undefined;
 }
 
 async function classifyEnding(store: Store, remediation: Remediation): Promise<Ending> {

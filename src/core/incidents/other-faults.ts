@@ -39,6 +39,7 @@ async function isWaitingForOthers(store: Store, { tenant, id, status, investigat
     prefixes.verification,
   );
   return verifications.some(
-    ({ value }) => value.reason === 'other_fault' && value.startedAt >= (investigation?.startedAt ?? ''),
+    ({ value }) =>
+      value.reason === 'other_fault' && !value.isRollback && value.startedAt >= (investigation?.startedAt ?? ''),
   );
 }

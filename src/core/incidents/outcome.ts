@@ -2,12 +2,13 @@ import { Json } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasFixFailed } from '../../contracts/remediation/verification.ts';
 import { hasOutage } from '../alerts/incoming.ts';
 import { recheckSeconds } from '../execution/verification/schedule.ts';
 import { isTemporary } from '../planning/mitigation.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { FollowUp } from './llm-state.ts';
@@ -63,19 +64,10 @@ export async function buildOutcome(
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
   const end = deriveFinalStatus(remediations, hasOutage(incident));
-  const continuation = [reconciliation];
-  if (ended.outcome === 'rolled_back')
-    continuation.push(
-      queueAnnouncement(incident, ended.id, {
-        at: now,
-        event: 'rolled_back',
-        audience: 'approvers',
-      }),
-    );
   if (end === undefined) {
     const status = deriveActiveStatus(remediations, incident.status);
     const update = updateItem(schemas.incident, stored, { ...incident, status, updatedAt: now });
-    return combine({ writes: [update, ...continuation] });
+    return combine({ writes: [update, reconciliation] });
   }
   const followUp = end.status === 'escalated' ? await planFollowUp?.({ remediations, reason: end.reason }) : undefined;
   if (followUp !== undefined) {
@@ -85,7 +77,7 @@ export async function buildOutcome(
       waitSeconds: 1,
       input: { followUp: Json.parse(followUp) },
     };
-    return combine({ writes: continuation }, await buildNextInvestigation(store, stored, restart, origin));
+    return combine({ writes: [reconciliation] }, await buildNextInvestigation(store, stored, restart, origin));
   }
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
   // A new alert can turn any ending into an escalation, and must then be investigated.
@@ -106,13 +98,17 @@ function describeFollowUp(remediations: readonly Remediation[]): string {
 }
 
 /**
- * Whether an undo changed nothing or only removed a temporary fix, or a fix that was reported late has no verdict. Users
+ * Whether an undo changed nothing or removed a temporary fix without harm, or a fix that was reported late has no verdict. Users
  * are asked to do these things, so that must not page them.
  */
-async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome }: Remediation): Promise<boolean> {
+async function needsNoFollowUp(
+  store: Store,
+  { tenant, incident, proposal, source, outcome }: Remediation,
+): Promise<boolean> {
   if (source.type === 'report') return outcome === 'unverified';
   if (outcome === 'rejected' || outcome === 'expired') return true;
-  if (source.type !== 'undo' || outcome !== 'unverified' || !isHealthyAgain(source.previous?.status)) return false;
+  if (source.type !== 'undo' || outcome !== 'undone' || !isHealthyAgain(source.previous?.status)) return false;
   const fix = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, source.proposal));
-  return fix !== undefined && isTemporary(fix.value.plan);
+  const undo = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
+  return fix !== undefined && isTemporary(fix.value.plan) && !(undo && hasFixFailed(undo.value));
 }

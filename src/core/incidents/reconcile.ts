@@ -161,7 +161,8 @@ async function loadNoticeSeconds(store: Store, remediations: readonly Remediatio
 
 async function hasUnfinishedFix(store: Store, remediations: readonly Remediation[]): Promise<boolean> {
   for (const { tenant, incident, proposal, outcome } of remediations) {
-    if (['pending', 'recovered', 'looks_healthy', 'recurred', 'unverified', 'kept'].includes(outcome)) continue;
+    if (['pending', 'recovered', 'looks_healthy', 'recurred', 'unverified', 'kept', 'undone'].includes(outcome))
+      continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }

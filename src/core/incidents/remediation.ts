@@ -4,6 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Confirmation, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../contracts/remediation/verification.ts';
+import { getRollbackId } from '../../contracts/remediation/verification.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, requireItem, skipUnreadable } from '../platform/store/read.ts';
@@ -58,16 +59,19 @@ export async function loadRemediationContext(
 export const requireVerification = (store: Store, { tenant, incident, id }: Proposal): Promise<Stored<Verification>> =>
   requireItem(store, schemas.verification, keys.verification(tenant, incident, id), `verification of ${id}`);
 
-/** Loads the verifications of the plans that have started, by proposal ID. */
+/** Loads the verifications of the plans that have started by proposal ID, and those of their rollbacks. */
 export async function loadVerifications(
   store: Store,
   { incident, operations }: Pick<IncidentRecords, 'incident' | 'operations'>,
 ): Promise<Map<string, Verification>> {
   const verifications = new Map<string, Verification>();
-  for (const proposal of new Set(operations.map(({ proposal }) => proposal))) {
-    const key = keys.verification(incident.tenant, incident.id, proposal);
+  const ids = operations.map(({ proposal, direction }) =>
+    direction === 'rollback' ? getRollbackId(proposal) : proposal,
+  );
+  for (const id of new Set(ids)) {
+    const key = keys.verification(incident.tenant, incident.id, id);
     const stored = await loadItem(store, schemas.verification, key).catch(skipUnreadable);
-    if (stored) verifications.set(proposal, stored.value);
+    if (stored) verifications.set(id, stored.value);
   }
   return verifications;
 }

@@ -9,7 +9,7 @@ import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
-import { unwrapGitStep } from '../../contracts/remediation/step.ts';
+import { listOwnSteps, unwrapGitStep } from '../../contracts/remediation/step.ts';
 
 /** Fields whose numbers say how much. A port or a user ID is a number too, but a higher one is not a stronger fix. */
 const amountField =
@@ -18,7 +18,7 @@ const amountField =
 /** Lists the fields that a plan changes, or returns undefined if it also does something else. */
 function listChanges({ steps }: Plan): FieldChange[] | undefined {
   const changes: FieldChange[] = [];
-  for (const step of steps.map(unwrapGitStep)) {
+  for (const step of listOwnSteps({ steps }).map(unwrapGitStep)) {
     if (step.type === 'kubernetes.patch') changes.push(...step.changes);
     else if (step.type === 'aws.change' && 'after' in step.change) {
       const { before, after } = step.change;

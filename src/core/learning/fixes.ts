@@ -12,6 +12,7 @@ import {
   type FieldChange,
   isIrreversible,
   isUserStep,
+  listOwnSteps,
   listPatches,
 } from '../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
@@ -110,7 +111,8 @@ const hashChanges = (changes: readonly FieldChange[]): string =>
 /** Identifies what a plan does. Two actions that make the same change have the same hash. */
 export function hashFix(plan: Plan): string {
   const { id, params } = plan.action;
-  const changes = [...listPatches(plan).flatMap((patch) => patch.changes), ...listEditedFields(plan)];
+  const own = { ...plan, steps: listOwnSteps(plan) };
+  const changes = [...listPatches(own).flatMap((patch) => patch.changes), ...listEditedFields(own)];
   // A restart has no parameters and writes a different time on every run.
   if (changes.length > 0 && Object.keys(params).length > 0) return hashChanges(changes);
   return hashJson([id, getFixNote(plan) ?? params, plan.target.name]).slice(0, 20);

@@ -46,10 +46,9 @@ export async function shareCredit(
 
 const isLeftInPlace = ({ status, outcome }: Remediation): boolean => status === 'ended' && outcome === 'kept';
 
-/** An undo that has run ends as `unverified`. */
 const wasUndone = ({ proposal }: Remediation, remediations: readonly Remediation[]): boolean =>
   remediations.some(
-    ({ source, outcome }) => source.type === 'undo' && source.proposal === proposal && outcome === 'unverified',
+    ({ source, outcome }) => source.type === 'undo' && source.proposal === proposal && outcome === 'undone',
   );
 
 async function buildCredit(

@@ -4,7 +4,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { isReadPlan, listPatches } from '../../contracts/remediation/step.ts';
+import { isReadPlan, listOwnSteps, listPatches } from '../../contracts/remediation/step.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -14,10 +14,13 @@ import { schemas } from '../platform/store/schemas.ts';
 import { hashFix } from './fixes.ts';
 import { loadEpisodes } from './memory.ts';
 
-/** A plan that must not be proposed again. `read` is one that asked for a command's output. */
+/**
+ * A plan that must not be proposed again. A `useless` one was left in effect like a `kept` one, but nothing speaks for
+ * it. `read` is one that asked for a command's output.
+ */
 export interface SpentFix {
   plan: Plan;
-  result: 'kept' | 'failed' | 'rejected' | 'refused' | 'read';
+  result: 'kept' | 'useless' | 'failed' | 'rejected' | 'refused' | 'read';
 }
 
 /** Returns why a proposal's dry run failed, if it did. */
@@ -40,7 +43,7 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
       if (isReadPlan(plan) && proposal.status === 'executed') return [{ plan, result: 'read' }];
       const episode = episodes.find((item) => item.id === proposal.id);
       if (remediations.some(({ value }) => value.proposal === proposal.id && value.outcome === 'kept'))
-        return [{ plan, result: 'kept' }];
+        return [{ plan, result: episode && hasFailed(episode) && !plan.isRestore ? 'useless' : 'kept' }];
       if (episode && hasFailed(episode)) return [{ plan, result: 'failed' }];
       // The approver did not want the plan as it was before their edit either.
       if (proposal.status === 'rejected')
@@ -59,6 +62,7 @@ function listVersions({ plan, edit }: Proposal, proposals: readonly Proposal[]):
 
 const outcomes: Record<SpentFix['result'], string> = {
   kept: 'is already in effect',
+  useless: 'did not help',
   failed: 'has already failed',
   rejected: 'has already been rejected',
   refused: 'did not pass the dry run',
@@ -69,6 +73,8 @@ const outcomes: Record<SpentFix['result'], string> = {
 export function findRepeat(plan: Plan, spent: readonly SpentFix[]): string | undefined {
   const undone = spent.find((fix) => fix.result === 'kept' && undoes(plan, fix.plan));
   if (undone) return `"${plan.title}" would undo "${undone.plan.title}", which stays`;
+  const useless = spent.find((fix) => fix.result === 'useless' && onlyUndoes(plan, fix.plan));
+  if (useless) return `"${plan.title}" would only return to the state that failed before "${useless.plan.title}"`;
   // A second diagnosis can know the author and exact time of the same change, so its parameters differ.
   const written = listAwsValues(plan, 'after');
   const same = spent.find(
@@ -96,8 +102,8 @@ export function findReadObstacle(plan: Plan, spent: readonly SpentFix[], sendLog
   return reads.length < maxReads ? undefined : `the LLM has reached the limit of ${maxReads} reads by command`;
 }
 
-const listAwsValues = ({ steps }: Plan, side: 'before' | 'after') =>
-  steps.flatMap((step) =>
+const listAwsValues = (plan: Plan, side: 'before' | 'after') =>
+  listOwnSteps(plan).flatMap((step) =>
     step.type === 'aws.change'
       ? listChangedValues(step.change).map((value) => [step.arn, value.path, value[side] ?? null])
       : [],
@@ -107,15 +113,21 @@ const listAwsValues = ({ steps }: Plan, side: 'before' | 'after') =>
  * Whether a plan restores a value that a fix replaced. Without a change history, the revision that a fix made looks
  * like any other release.
  */
-export function undoes(plan: Plan, fix: Plan): boolean {
-  const listValues = (item: Plan, side: 'before' | 'after') =>
-    listPatches(item).flatMap(({ ref, changes }) =>
+export const undoes = (plan: Plan, fix: Plan): boolean => compareWrites(plan, fix).includes(true);
+
+/** Whether a plan changes nothing but the values that a fix replaced. */
+const onlyUndoes = (plan: Plan, fix: Plan): boolean => undoes(plan, fix) && !compareWrites(plan, fix).includes(false);
+
+/** Says for each value that a plan writes whether a fix had replaced it. */
+function compareWrites(plan: Plan, fix: Plan): boolean[] {
+  const listValues = (item: Plan, side: 'before' | 'after') => [
+    ...listPatches({ steps: listOwnSteps(item) }).flatMap(({ ref, changes }) =>
       changes
         .filter(({ path }) => !path.includes('/annotations'))
         .map((change) => [toTargetKey(ref), change.path, change[side]]),
-    );
-  const replaced = [...listValues(fix, 'before'), ...listAwsValues(fix, 'before')];
-  return [...listValues(plan, 'after'), ...listAwsValues(plan, 'after')].some((value) =>
-    replaced.some((other) => isJsonEqual(value, other)),
-  );
+    ),
+    ...listAwsValues(item, side),
+  ];
+  const replaced = listValues(fix, 'before');
+  return listValues(plan, 'after').map((value) => replaced.some((other) => isJsonEqual(value, other)));
 }

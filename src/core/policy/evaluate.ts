@@ -142,7 +142,7 @@ export function findNeedForApproval(policy: Policy, facts: PolicyFacts): string 
     submitted: facts.origin === 'external',
     llm: facts.origin === 'llm',
     opinion: facts.hasOpinion,
-    undo: facts.action === undoActionId,
+    undo: [facts.action, ...(facts.otherActions ?? [])].includes(undoActionId),
     revert: isRevertAction(facts.action),
     statedReason: facts.overridesReason,
     warning: facts.warnings || facts.needsConfirmation,

@@ -55,8 +55,7 @@ export const closeRemediation = defineStep({
           endedAt: now,
           ...(failed && { outcome: 'failed' as const, reason: describeWorkflowFailure(state) ?? before.value.reason }),
         };
-        const isUndone = ended.source.type === 'undo' && ended.outcome === 'unverified';
-        if (before.value.status !== 'ended' && !isHealthyAgain(ended.outcome) && !isUndone)
+        if (before.value.status !== 'ended' && !isHealthyAgain(ended.outcome) && ended.outcome !== 'undone')
           ended.reason = await appendRemainingChanges(store, ended);
         const log = [
           buildSystemEntry('close-remediation', now, 'remediation_closed', ended.id, {

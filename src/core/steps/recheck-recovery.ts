@@ -7,7 +7,6 @@ import {
   mayHaveHelped,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
-import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { hasFaultReturned } from '../execution/verification/assess.ts';
 import { toRecovered } from '../execution/verification/conclude.ts';
 import { createCheckContext } from '../execution/verification/context.ts';
@@ -18,7 +17,6 @@ import {
   getTimeUntilCheck,
   getWatchInterval,
   isRechecked,
-  settleSeconds,
 } from '../execution/verification/schedule.ts';
 import { planFollowUp } from '../incidents/follow-up.ts';
 import { describeOtherOutage } from '../incidents/other-faults.ts';
@@ -34,7 +32,6 @@ import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges
 import { shareCredit } from '../learning/shared-credit.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
-import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
@@ -59,14 +56,10 @@ const nextVerdicts = {
 const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
   status !== 'closed' && remediations.includes(remediation);
 
-/** A late rollback runs in another workflow execution, which also does the checks that follow it. */
-const isTakenOver = ({ execution }: Remediation, input: RemediationInput): boolean =>
-  execution !== undefined && execution !== input.execution;
-
 /**
  * Checks a fix whose remediation has ended. One that is not verified, or that waits for another fault, is reported as
- * recovered once all symptoms have ended, and a recovered one is watched for a while. An undo or a rollback is checked
- * once. It changes nothing in the target, because the plan no longer holds its locks.
+ * recovered once all symptoms have ended, and a recovered one is watched for a while. It changes
+ * nothing in the target, because the plan no longer holds its locks.
  */
 export const recheckRecovery = defineStep({
   id,
@@ -76,10 +69,7 @@ export const recheckRecovery = defineStep({
     const { tenant, incident, now } = input;
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
-    if (isTakenOver(initial.remediation.value, input)) return done;
     if (isHealthyAgain(initial.remediation.value.outcome)) return watchRecovery(ports, input, initial);
-    const { outcome: result, source } = initial.remediation.value;
-    if (result === 'rolled_back' || source.type === 'undo') return checkRestoredState(ports, input, initial);
     const proposal = initial.proposal.value;
     const previous = (await requireVerification(store, proposal)).value;
     if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
@@ -100,7 +90,6 @@ export const recheckRecovery = defineStep({
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await requireVerification(store, proposal);
       const context = await loadRemediationContext(store, input);
-      if (isTakenOver(context.remediation.value, input)) return { output: done };
       if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
       const { verdict, message } = verification;
       if (reading) verification.readAt = now;
@@ -198,35 +187,5 @@ async function watchRecovery(
     const restart = { reason: 'the fixed object has a problem again' };
     const investigation = await buildNextInvestigation(store, changed, restart, fromStep(id, now));
     return { output: done, ...combine({ writes }, investigation) };
-  });
-}
-
-/** Reads the target once after an undo or a rollback, and reports what it finds unless a firing alert had implied it. */
-async function checkRestoredState(
-  ports: StepPorts<typeof id>,
-  input: RemediationInput,
-  { incident, remediation, proposal }: RemediationContext,
-): Promise<Output> {
-  const { tenant, now } = input;
-  const { store } = ports;
-  const { endedAt = now, source } = remediation.value;
-  const waitSeconds = Math.ceil(settleSeconds - secondsBetween(endedAt, now));
-  // More than that is left only if the clock has been set back.
-  if (waitSeconds > 0 && waitSeconds <= settleSeconds) return { verdict: 'continue', waitSeconds };
-  // In any other status, the incident has been closed or its target is being read anyway.
-  const isIdle = ({ status }: Incident) => status === 'escalated' || isHealthyAgain(status);
-  if (!isIdle(incident.value)) return done;
-  const reading = await readTarget(createCheckContext(ports, proposal.value, now), incident.value, false);
-  return commit(store, { tenant, incident: input.incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
-    const current = (await requireIncident(store, input)).value;
-    if (!isIdle(current)) return { output: done };
-    const writes = await buildReadingWrites(store, current, reading, now);
-    const isNews = source.type === 'undo' || proposal.value.stopRequest || !hasFiringAlerts(current);
-    if (reading?.text && isNews && current.status === 'escalated' && isCurrent(current, input.remediation)) {
-      const content = { event: 'rolled_back', audience: 'approvers' } as const;
-      const message = 'Mendgate has checked the restored state.';
-      writes.push(queueAnnouncement(current, input.remediation, { ...content, at: now, message }));
-    }
-    return { output: done, writes };
   });
 }

@@ -1,19 +1,12 @@
-import { secondsBetween } from '../../contracts/common/time.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
-import { settleSeconds } from '../execution/verification/schedule.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { draftRevision } from '../incidents/proposals/edit.ts';
 import { getRunbookRef } from '../incidents/proposals/open-remediation.ts';
 import type { RebuildOptions, RebuildResult } from '../incidents/proposals/sources/rebuild.ts';
 import { rebuildProposal } from '../incidents/proposals/sources/registry.ts';
-import {
-  buildRemediationUpdate,
-  loadRemediationContext,
-  type RemediationContext,
-  RemediationInput,
-} from '../incidents/remediation.ts';
+import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNoticedFix } from '../incidents/reported-fixes/report.ts';
 import { fromStep } from '../incidents/transitions.ts';
 import { loadEpisodes } from '../learning/memory.ts';
@@ -21,7 +14,7 @@ import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Choice } from '../planning/select-plan.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
@@ -35,7 +28,7 @@ export const replan = defineStep({
   id: 'replan',
   name: 'Replan',
   input: RemediationInput,
-  async run(ports, input): Promise<{ verdict: 'planned' | 'none' | 'wait' }> {
+  async run(ports, input): Promise<{ verdict: 'planned' | 'none' }> {
     const { tenant, incident, now } = input;
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
@@ -67,7 +60,6 @@ export const replan = defineStep({
       now,
     };
     const result: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
-    if (isRetry && result.isCauseMissing && secondsBetween(failure.at, now) < settleSeconds) return { verdict: 'wait' };
     return commit<{ verdict: 'planned' | 'none' }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('replan', input) },
@@ -105,7 +97,8 @@ export const replan = defineStep({
               ? [updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, status: 'invalidated' })]
               : []),
             ...(await buildRemediationUpdate(store, context, now, next)),
-            ...(isRetry ? await announceRetry(ports, context, proposal, now) : []),
+            // Alerts may have resolved while the failed plan ran.
+            ...(isRetry ? [await queueReconciliation(store, { tenant, incident, now })] : []),
           ],
           log: [
             buildSystemEntry('replan', now, 'plan_created', proposal.id, {
@@ -139,14 +132,6 @@ async function rebuild(
   const { maxAttempts } = (await ports.settings.read(options.incident.tenant, 'workflow')).value;
   if (options.attempt > maxAttempts) return { refused: `reached the limit of ${maxAttempts} plans` };
   return rebuildProposal(ports, options, source);
-}
-
-/** Reports the rollback, if there was one, and catches up with alerts that resolved while the failed plan ran. */
-async function announceRetry({ store }: StepPorts<'replan'>, context: RemediationContext, next: Proposal, now: string) {
-  const reconciliation = await queueReconciliation(store, { tenant: next.tenant, incident: next.incident, now });
-  if (context.remediation.value.outcome !== 'rolled_back') return [reconciliation];
-  const content = { at: now, event: 'rolled_back', audience: 'approvers' } as const;
-  return [queueAnnouncement(context.incident.value, next.id, content), reconciliation];
 }
 
 /** Returns the action that an approver selected or completed. If their values failed the dry run, it asks again. */

@@ -1,27 +1,37 @@
 import * as z from 'zod';
 import { addPeriod, toSentence, truncateText } from '../../contracts/common/text.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isRestartPlan } from '../../contracts/remediation/step.ts';
+import { getRollbackId } from '../../contracts/remediation/verification.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
+import { startRollbackVerification } from '../execution/verification/rollback.ts';
 import { buildInterruption } from '../incidents/interruptions.ts';
 import {
   buildConfirmationWrites,
   buildRemediationUpdate,
   loadRemediationContext,
+  type RemediationContext,
   RemediationInput,
+  requireVerification,
 } from '../incidents/remediation.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
-type Output = Continuation | { verdict: 'ended' | 'confirm' };
+type Output = Continuation | { verdict: 'ended' | 'confirm' | 'verify' };
 
-/** Rolls back one step, last first. The workflow repeats this until none is left. It asks a human if it may not run. */
+/**
+ * Rolls back one step, last first. The workflow repeats this until none is left, and then verifies the rollback. It asks
+ * a human if it may not run.
+ */
 export const rollBack = defineStep({
   id: 'roll-back',
   name: 'Roll back',
@@ -78,23 +88,39 @@ export const rollBack = defineStep({
       const isFaultBack = (result.undone.length > 0 || isRestart) && latest.incident.value.alerts > 0;
       const entry = buildSystemEntry('roll-back', now, 'rolled_back', proposal.id, {
         operations: result.undone.length,
-        message: result.problem === undefined ? result.undone : [...result.undone, result.problem],
+        message: [...result.undone.map(({ message }) => message), ...(result.problem ? [result.problem] : [])],
         complete: result.problem === undefined && !hasRemainingChanges,
       });
+      // A rollback that has failed needs a human at once.
+      const first = outcome.outcome === 'rolled_back' ? result.undone[0] : undefined;
+      const update: Partial<Remediation> = { ...outcome, ...(first && { status: 'verifying' }) };
       return {
-        output: { verdict: 'ended' },
-        writes: await buildRemediationUpdate(
-          store,
-          latest,
-          now,
-          outcome,
-          isFaultBack ? { recurredAt: now } : undefined,
-        ),
+        output: { verdict: first ? 'verify' : 'ended' },
+        writes: [
+          ...(await buildRemediationUpdate(store, latest, now, update, isFaultBack ? { recurredAt: now } : undefined)),
+          ...(first ? await buildVerificationStart(store, latest, first.startedAt, now) : []),
+        ],
         log: isRestart ? [] : [entry],
       };
     });
   },
 });
+
+/** Starts to measure a rollback. Users hear of it now, because its verdict can take minutes. */
+async function buildVerificationStart(
+  store: Store,
+  context: RemediationContext,
+  startedAt: Instant,
+  now: Instant,
+): Promise<Write[]> {
+  const { tenant, incident, id } = context.proposal.value;
+  const fix = await requireVerification(store, context.proposal.value);
+  const key = keys.verification(tenant, incident, getRollbackId(id));
+  return [
+    createItem(schemas.verification, key, startRollbackVerification(fix.value, startedAt)),
+    queueAnnouncement(context.incident.value, id, { at: now, event: 'rolled_back', audience: 'approvers' }),
+  ];
+}
 
 function describeOutcome(
   cause: string,

@@ -20,7 +20,6 @@ import {
 import { createCheckContext } from '../execution/verification/context.ts';
 import { postponeStart } from '../execution/verification/earlier-baseline.ts';
 import { startVerification } from '../execution/verification/measure.ts';
-import { settleSeconds } from '../execution/verification/schedule.ts';
 import { findObjections } from '../incidents/objections.ts';
 import {
   buildRemediationUpdate,
@@ -39,6 +38,9 @@ import { createItem, type Stored, schemas, updateItem, upsertItem } from '../pla
 import { defineStep, type StepPorts } from './step.ts';
 
 const id = 'watch-user-steps';
+
+/** An edit of the target may be a fix of the user's own. This leaves time for its pods to be replaced. */
+const editSettleSeconds = 120;
 
 /**
  * - `wait`: the request is open, or has yet to be opened.
@@ -208,8 +210,7 @@ async function buildWithdrawal(
 ): Promise<ChangeSet<Output>> {
   const { proposal } = context;
   return {
-    // An edit of the target may be a fix of the user's own, which has yet to take effect.
-    output: { verdict: 'changed', waitSeconds: isEdited ? settleSeconds : 1 },
+    output: { verdict: 'changed', waitSeconds: isEdited ? editSettleSeconds : 1 },
     writes: [
       ...(await acknowledgeRequest(store, request, { status: 'superseded', withdrawnBecause: reason }, now)),
       updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated' }),

@@ -43,35 +43,37 @@ type Way = Partial<SimulationOptions>;
 const fixed: Way = {};
 const fixedExternally: Way = { decision: 'none', fixedExternally: true };
 
-/** A new status, outcome or kind of wait does not compile until it is listed. A pull request needs a Git host, and a read a model. */
-const ways: Record<IncidentStatus | Exclude<RemediationOutcome, 'read'> | Exclude<Wait['kind'], 'pull_request'>, Way> =
-  {
-    open: fixed,
-    pending: fixed,
-    waiting: fixed,
-    plan_approval: fixed,
-    running: fixed,
-    recovered: fixed,
-    looks_healthy: { scenario: 'demo-command' },
-    closed: fixedExternally,
-    withdrawn: { symptom: 'hidden' },
-    escalated: { paging: { wrapPorts: failTriage } },
-    rejected: { decision: 'rejected' },
-    expired: { decision: 'none' },
-    kept: { scenario: twoFaults },
-    rolled_back: { scenario: 'demo-leak' },
-    refused: { paging: { wrapPorts: denyFix } },
-    failed: { scenario: 'demo-leak', paging: { wrapPorts: denyRollback } },
-    unverified: { paging: { recovery: { alertResolveSeconds: 1 } } },
-    recurred: { paging: { recovery: { alertResolveSeconds: 1 }, relapses: true } },
-    stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
-    triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
-    confirmation: {
-      scenario: 'demo-leak',
-      paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
-    },
-    suggestion: { isAssistant: true },
-  };
+/** A new status, outcome or kind of wait does not compile until it is listed. A pull request needs a Git host, a read a model, and an undo a user. */
+const ways: Record<
+  IncidentStatus | Exclude<RemediationOutcome, 'read' | 'undone'> | Exclude<Wait['kind'], 'pull_request'>,
+  Way
+> = {
+  open: fixed,
+  pending: fixed,
+  waiting: fixed,
+  plan_approval: fixed,
+  running: fixed,
+  recovered: fixed,
+  looks_healthy: { scenario: 'demo-command' },
+  closed: fixedExternally,
+  withdrawn: { symptom: 'hidden' },
+  escalated: { paging: { wrapPorts: failTriage } },
+  rejected: { decision: 'rejected' },
+  expired: { decision: 'none' },
+  kept: { scenario: twoFaults },
+  rolled_back: { scenario: 'demo-leak' },
+  refused: { paging: { wrapPorts: denyFix } },
+  failed: { scenario: 'demo-leak', paging: { wrapPorts: denyRollback } },
+  unverified: { paging: { recovery: { alertResolveSeconds: 1 } } },
+  recurred: { paging: { recovery: { alertResolveSeconds: 1 }, relapses: true } },
+  stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
+  triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
+  confirmation: {
+    scenario: 'demo-leak',
+    paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
+  },
+  suggestion: { isAssistant: true },
+};
 const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({
   way,
   names: entries.map(([name]) => name),

@@ -46,7 +46,6 @@ export function toRecovered(plan: Plan, verification: Verification): Partial<Rem
 }
 
 function describeUnmeasured({ verification: { type } }: Plan, { indicators, message }: Verification): string {
-  if (type === 'none') return 'The fix was undone.';
   const lacksChecks = type === 'runbook' && indicators.length === 0;
   return lacksChecks ? 'All steps ran. The runbook has no verification, so review their output.' : message;
 }

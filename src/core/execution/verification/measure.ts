@@ -1,6 +1,8 @@
 // Runs the readers before a fix and at each check after it, and has their measurements assessed.
 
+import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
@@ -65,6 +67,21 @@ const controlReaders: Record<string, Reader> = {
 /** Covers the time that a check itself takes. */
 const toleratedDelaySeconds = 15;
 
+/** Returns a verification that has measured nothing yet. */
+export const createVerification = (settings: RecoverySettings, startedAt: Instant): Verification => ({
+  indicators: [],
+  rollout: { is: 'running', waitedSeconds: 0 },
+  elapsedSeconds: 0,
+  settings,
+  verdict: 'pending',
+  message: 'not checked yet',
+  baseline: null,
+  workloads: [],
+  startedAt,
+  checkedAt: startedAt,
+  checks: 0,
+});
+
 /**
  * Measures the state just before a plan runs. A source that fails is recorded as unknown, and read again later.
  *
@@ -78,18 +95,9 @@ export async function startVerification(
   const { proposal, now } = context;
   const spec = proposal.plan.verification;
   const empty: Verification = {
-    indicators: [],
-    rollout: { is: 'running', waitedSeconds: 0 },
-    elapsedSeconds: 0,
-    settings,
+    ...createVerification(settings, now),
     ...(spec.type === 'kubernetes' && spec.hasBacklog && { hasBacklog: true }),
-    verdict: 'pending',
-    message: 'not checked yet',
-    baseline: null,
-    workloads: [],
-    startedAt: now,
-    checkedAt: now,
-    checks: 0,
+    ...(proposal.plan.action.id === undoActionId && { isRollback: true }),
   };
   if (!isMeasurable(context)) return empty;
   const round: Round = { ...(await openRound(context, incident, empty)), isBeforeFix: true };
@@ -166,10 +174,10 @@ export async function measureAfterRecovery(
   return { ...previous, ...times, rollout, indicators: limitSize(indicators) };
 }
 
-/** An undo is not meant to end a symptom, and commands without checks do not say when they have taken effect. */
+/** Commands without checks do not say when they have taken effect. */
 function isMeasurable({ proposal: { plan } }: CheckContext): boolean {
   const spec = plan.verification;
-  return spec.type === 'runbook' ? spec.checks.length > 0 || changesCluster(plan) : spec.type !== 'none';
+  return spec.type !== 'runbook' || spec.checks.length > 0 || changesCluster(plan);
 }
 
 async function openRound(context: CheckContext, incident: Incident, previous: Verification): Promise<Round> {

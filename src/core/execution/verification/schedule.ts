@@ -10,8 +10,6 @@ import { slotSeconds } from './slots.ts';
 
 /** For how long a fix that is not verified is measured after its remediation has ended. */
 export const recheckSeconds = 6 * 3600;
-/** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
-export const settleSeconds = 120;
 
 /** Keeps an execution below the Step Functions limit of 25,000 history events. */
 const maxChecksPerWindow = 200;
@@ -70,14 +68,13 @@ export const getTimeUntilCheck = ({ checkedAt, nextCheckAt }: Verification, now:
 export const getWakeInterval = (verification: Verification): number =>
   Math.max(verification.reason === 'alert' ? 0 : wakeSeconds, getMinInterval(verification));
 
-/** Whether a check also reads the incident's present state. An undo is read later, when it has taken effect. */
-export const isReadingDue = (plan: Plan, previous: Verification, next: Verification): boolean =>
-  plan.verification.type !== 'none' &&
-  (!isStillMeasured(next) ||
-    next.verdict !== previous.verdict ||
-    next.rollout.is !== previous.rollout.is ||
-    previous.readAt === undefined ||
-    secondsBetween(previous.readAt, next.checkedAt) >= readingSeconds);
+/** Whether a check also reads the incident's present state. */
+export const isReadingDue = (previous: Verification, next: Verification): boolean =>
+  !isStillMeasured(next) ||
+  next.verdict !== previous.verdict ||
+  next.rollout.is !== previous.rollout.is ||
+  previous.readAt === undefined ||
+  secondsBetween(previous.readAt, next.checkedAt) >= readingSeconds;
 
 /** Marks a verification so that measuring goes on after its remediation has ended. */
 export const scheduleRecheck = (verification: Verification, now: Instant): Verification => ({

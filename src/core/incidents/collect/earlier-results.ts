@@ -21,6 +21,7 @@ export async function loadEarlierResults(
   const suspects = findings.flatMap(({ value }) => value.analysis.suspects ?? []);
   const [latest] = verifications
     .map(({ value }) => value)
+    .filter(({ isRollback }) => !isRollback)
     .filter(({ verdict }) => isHealthyAgain(verdict))
     .sort((a, b) => secondsBetween(a.checkedAt, b.checkedAt));
   return {

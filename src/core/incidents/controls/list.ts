@@ -61,23 +61,6 @@ export const isBeingVerified = (
   isStillMeasured(verification) &&
   !stopRequest;
 
-/**
- * Whether a plan is not verified, and no approver has chosen to keep it or roll it back. The choice lapses
- * when the incident ends or is investigated again, because another plan may then depend on this one.
- */
-export const awaitsChoice = (
-  incident: Incident,
-  { id, status, outcome }: Remediation,
-  { stopRequest }: Proposal,
-  verification: Verification | undefined,
-): boolean =>
-  status === 'ended' &&
-  outcome === 'unverified' &&
-  verification?.recheckUntil !== undefined &&
-  !stopRequest &&
-  !hasEnded(incident.status) &&
-  incident.remediations.includes(id);
-
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: ControlRecords): Control[] {
   if (records.incident.mergedInto !== undefined) return [];
@@ -94,24 +77,32 @@ export function listControls(records: ControlRecords): Control[] {
 }
 
 function listProposalControls(records: ControlRecords, proposal: Proposal): Control['type'][] {
-  const { incident, remediations, operations, verifications } = records;
-  const { id, plan } = proposal;
-  if (plan.action.id === undoActionId) return [];
-  const applied = listAppliedSteps(proposal, operations);
-  const canRollBack = applied.some(({ step }) => hasRollback(step));
-  const own = remediations.find((item) => item.proposal === id);
-  if (own && own.status !== 'ended') {
-    if (!isBeingVerified(own, proposal, verifications.get(id))) return [];
-    return canRollBack ? ['roll_back', 'keep'] : ['keep'];
-  }
-  if (own && canRollBack && awaitsChoice(incident, own, proposal, verifications.get(id))) return ['roll_back', 'keep'];
-  // An undo that has run ends as `unverified`.
-  const hasUndo = remediations.some(
-    ({ source, outcome }) =>
-      source.type === 'undo' && source.proposal === id && ['pending', 'unverified'].includes(outcome),
-  );
-  return !hasUndo && applied.some(canUndo) ? ['undo'] : [];
+  const { remediations, operations, verifications } = records;
+  const own = remediations.find((item) => item.proposal === proposal.id);
+  if (own === undefined || own.status === 'ended') return isUndoable(records, proposal) ? ['undo'] : [];
+  if (own.source.type === 'undo' || !isBeingVerified(own, proposal, verifications.get(proposal.id))) return [];
+  return listAppliedSteps(proposal, operations).some(({ step }) => hasRollback(step))
+    ? ['roll_back', 'keep']
+    : ['keep'];
 }
+
+/** Whether a fix has changes in effect that Mendgate can undo, and that no other plan undoes. */
+export function isUndoable(records: ControlRecords, fix: Proposal): boolean {
+  if (fix.plan.action.id === undoActionId || hasUndo(records, fix, 'pending') || isUndone(records, fix)) return false;
+  return listAppliedSteps(fix, records.operations).some((item) => canUndo(item) && item.step.undoes === undefined);
+}
+
+/** Whether a fix has been undone, on request or by the next fix. */
+export const isUndone = (records: ControlRecords, fix: Proposal): boolean =>
+  hasUndo(records, fix, 'undone') ||
+  records.proposals.some((next) =>
+    listAppliedSteps(next, records.operations).some(({ step }) => step.undoes === fix.id),
+  );
+
+const hasUndo = ({ remediations }: ControlRecords, fix: Proposal, outcome: Remediation['outcome']): boolean =>
+  remediations.some(
+    (item) => item.source.type === 'undo' && item.source.proposal === fix.id && item.outcome === outcome,
+  );
 
 /** A call that is planned if a user asks, and the finding that suggests it. */
 export interface RequestableCall {

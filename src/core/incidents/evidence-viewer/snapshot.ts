@@ -3,6 +3,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { DiagnosisInput, IncidentSnapshot, type MeasuredFix } from '../../../contracts/incidents/snapshot.ts';
+import { getMeasuredTitle } from '../../../contracts/remediation/verification.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { ObjectStore, Store } from '../../platform/ports/storage.ts';
@@ -57,7 +58,12 @@ async function loadMeasuredFixes(store: Store, incident: Incident): Promise<Meas
   ]);
   const verifications = await loadVerifications(store, { incident, operations: operations.map(({ value }) => value) });
   return Object.entries(toVerificationViews(verifications)).map(([id, view]) => ({
-    title: redactText(proposals.find(({ value }) => value.id === id)?.value.plan.title ?? id),
+    title: redactText(
+      getMeasuredTitle(
+        id,
+        proposals.map(({ value }) => value),
+      ),
+    ),
     ...view,
   }));
 }

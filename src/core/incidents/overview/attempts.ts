@@ -14,10 +14,12 @@ import {
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
-import { hasFixFailed } from '../../../contracts/remediation/verification.ts';
+import { getRollbackId, hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
+import { describeRollbackResult } from '../../execution/verification/rollback.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
+import { isUndone } from '../controls/list.ts';
 import type { OverviewFacts } from './facts.ts';
 
 const maxDetailLength = 300;
@@ -45,6 +47,7 @@ export function describeAttempts(facts: OverviewFacts): string[] {
       name: `"${proposal.plan.title}"`,
     };
     const sentences = attempt.operations.some(mayHaveChanged) ? describeRun(attempt) : describeNotRun(attempt);
+    sentences.push(describeRollback(attempt));
     const note = getFixNote(proposal.plan);
     if (note !== proposal.plan.title) sentences.push(quote(attempt, note && `Their note: ${note}`));
     sentences.push(...own.filter(isFinal).flatMap((record) => describeFinalStep(attempt, record)));
@@ -135,8 +138,11 @@ function describeRun(attempt: Attempt): Sentences {
     return [`${capitalize(getPlanLabel(remediation).name)} ${preposition} ${name}, ${origin}.`, skipped];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
-  if (remediation?.outcome === 'kept')
-    return [applied, formatResult('still_failing'), !reporter && !isRestartPlan(plan) && 'It stays in effect.'];
+  if (remediation?.outcome === 'kept') {
+    const stays = !reporter && !isRestartPlan(plan) && !isUndone(facts, proposal);
+    return [applied, formatResult('still_failing'), stays && 'It stays in effect.'];
+  }
+  if (remediation?.outcome === 'undone') return [applied];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
   if (remediation?.outcome === 'unverified')
     return [applied, skipped, describeStop(attempt), formatResult('unverified')];
@@ -146,7 +152,7 @@ function describeRun(attempt: Attempt): Sentences {
   const rollbacks = operations.filter(({ direction }) => direction === 'rollback');
   const failedRollback = rollbacks.find((operation) => !hasSucceeded(operation));
   const remaining = describeRemainingChanges(plan, operations);
-  const isUndone = rollbacks.length > 0 && remaining.length === 0;
+  const isRolledBack = rollbacks.length > 0 && remaining.length === 0;
   const leftovers = [
     failedRollback && 'The rollback failed.',
     quote(attempt, failedRollback?.message),
@@ -163,17 +169,29 @@ function describeRun(attempt: Attempt): Sentences {
       applied,
       // The details of every attempt would not fit on a phone.
       (!isSuperseded && quote(attempt, verification.message)) || formatResult(verification.verdict),
-      isUndone && 'It was rolled back.',
+      isRolledBack && 'It was rolled back.',
       ...leftovers,
     ];
   const stop = describeStop(attempt);
   const failed = forward.find(({ outcome }) => outcome === 'failed' || outcome === 'refused');
-  const ending = [isUndone && 'It was rolled back.', ...leftovers];
+  const ending = [isRolledBack && 'It was rolled back.', ...leftovers];
   if (stop !== undefined) return [applied, progress, skipped, stop, ...ending];
   if (failed) return [`${name} failed at step ${failed.step + 1}.`, quote(attempt, failed.message), ...ending];
   // No record says why, as after an error in the workflow.
   const reason = quote(attempt, remediation?.reason);
-  return [applied, progress, ...(reason === undefined ? ending : [reason])];
+  return [applied, progress, ...(reason === undefined || isRolledBack ? ending : [reason])];
+}
+
+/** Says whether the rollback of a plan, or a plan that is an undo, has restored the service. */
+function describeRollback({ facts, proposal, remediation }: Attempt): string | undefined {
+  const { verifications, canQuote } = facts;
+  const fix =
+    remediation?.outcome === 'undone' && remediation.source.type === 'undo' ? remediation.source.proposal : proposal.id;
+  const rollback = verifications.get(fix === proposal.id ? getRollbackId(fix) : proposal.id);
+  if (rollback === undefined || (rollback.verdict === 'pending' && remediation?.status === 'verifying'))
+    return undefined;
+  const message = truncateText(rollback.message, maxDetailLength);
+  return describeRollbackResult({ ...rollback, message }, verifications.get(fix), canQuote);
 }
 
 function describeFinalStep(attempt: Attempt, record: OperationRecord): Sentences {

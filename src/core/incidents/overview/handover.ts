@@ -14,12 +14,12 @@ import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts'
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { listControls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
+import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeLackOfFix, listRemedies } from './remedies.ts';
 
 const maxGaps = 3;
-const restoredNotice = 'The state before the fix was restored.';
-const choiceNotice = `Check whether the fix has helped, then choose "${controlLabels.keep}" or "${controlLabels.roll_back}".`;
+const undoneNotice = 'The fix is no longer in effect.';
 
 /** Appends untrusted arguments to a command. */
 export const formatCommand = (command: string, ...words: string[]): string =>
@@ -64,18 +64,19 @@ export function describeHandover(facts: OverviewFacts) {
     return { state: 'escalated', label: 'Undo failed', text, commands } as const;
   }
   const rolledBack = plans.filter(({ remediation }) => remediation.outcome === 'rolled_back');
-  const isUndone = unverified?.remediation.source.type === 'undo';
+  const isUndone = plans.some(({ remediation }) => remediation.outcome === 'undone');
   if (isUndone || (!unverified && rolledBack.some(({ proposal }) => proposal.stopRequest)))
     return {
       state: 'escalated' as const,
       label: isUndone ? 'Fix undone' : 'Fix rolled back',
-      text: `${restoredNotice} Investigate again for another fix, or close the incident.`,
+      text: `${undoneNotice} Investigate again for another fix, or close the incident.`,
       commands: [formatCommand('mendgate incidents investigate', incident.id), ...commands],
     };
   if (unverified) {
-    const hasChoice = listControls(facts).some(({ type }) => type === 'roll_back');
-    const text = hasChoice ? choiceNotice : 'Check that the problem is over, then close the incident.';
-    if (hasChoice) commands.unshift(formatCommand('mendgate incidents controls', incident.id));
+    const { id } = unverified.proposal;
+    const canUndo = listControls(facts).some((control) => control.type === 'undo' && control.id === id);
+    const text = `Check that the problem is over, then close the incident${canUndo ? `, or choose "${controlLabels.undo}"` : ''}.`;
+    if (canUndo) commands.push(formatCommand('mendgate incidents undo', incident.id, id));
     const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
     return { state: 'escalated', label: 'Not verified', text: text + reason, commands } as const;
   }
@@ -89,7 +90,13 @@ export function describeHandover(facts: OverviewFacts) {
   }
   // An alert that resolved while the fix was in place suggests that the problem is over.
   const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
-  const text = [...(rolledBack.length > 0 && looksResolved ? [restoredNotice] : []), ...listAdvice(facts)].join(' ');
+  const [useless] = listUselessFixes(facts);
+  if (useless) commands.unshift(formatCommand('mendgate incidents undo', incident.id, useless.id));
+  const text = [
+    ...(rolledBack.length > 0 && looksResolved ? [undoneNotice] : []),
+    ...listAdvice(facts),
+    ...(useless ? [`Consider undoing "${useless.plan.title}", because nothing shows that it helped.`] : []),
+  ].join(' ');
   if (incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0)
     return {
       state: 'escalated',

@@ -9,11 +9,12 @@ import type { Remediation } from '../../../contracts/remediation/remediation.ts'
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isRestartPlan, isSuggested } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
-import { hasFixFailed, mayBeMasked } from '../../../contracts/remediation/verification.ts';
+import { hasFixFailed, isUseless } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { isTemporary } from '../../planning/mitigation.ts';
 import { listControls, listRequestableCalls } from '../controls/list.ts';
+import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
 import { describeNoAction, idleAdvice } from './no-action.ts';
@@ -88,6 +89,10 @@ function describeActive(facts: OverviewFacts): Progress {
 }
 
 function describeVerifying(facts: OverviewFacts, plan: CurrentPlan): Progress {
+  if (plan.remediation.outcome === 'rolled_back' || plan.remediation.source.type === 'undo') {
+    const text = 'Wait while Mendgate checks whether the rollback has restored the service.';
+    return { state: 'verifying', label: 'Verifying the rollback', text };
+  }
   if (plan.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, plan);
   const check = facts.verifications.get(plan.proposal.id);
   // The remediation keeps its status until the next attempt starts or it ends.
@@ -209,21 +214,21 @@ const listPlans = (
     .map(({ plan }) => plan);
 
 /** Lists the plans that are in effect although nothing showed that they helped. */
-const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
-  listPlans(facts, ({ outcome, recovery, proposal }) => {
-    const verification = facts.verifications.get(proposal);
-    const hasNotHelped = verification?.verdict === 'still_failing' && !mayBeMasked(verification);
-    return recovery === 'unrelated' || (outcome === 'kept' && hasNotHelped);
-  });
+const listUnprovenFixes = (facts: OverviewFacts): Plan[] => [
+  ...listPlans(facts, ({ recovery }) => recovery === 'unrelated'),
+  ...listUselessFixes(facts).map(({ plan }) => plan),
+];
 
 /** Returns the two most important things that are left to do after an incident has ended. */
 function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'commands'> {
   const unproven = listUnprovenFixes(facts);
+  // This includes those that have been undone.
+  const useless = facts.proposals.flatMap(({ id, plan }) => (isUseless(plan, facts.verifications.get(id)) ? plan : []));
   const fixes = listPlans(
     facts,
     ({ id, outcome, completedBy }) =>
       outcome === 'kept' || (isHealthyAgain(outcome) && facts.incident.remediations.includes(completedBy ?? id)),
-  ).filter((plan) => !unproven.includes(plan));
+  ).filter((plan) => !unproven.includes(plan) && !useless.includes(plan));
   const temporary = listControls(facts).filter(
     ({ type, id }) =>
       type === 'undo' &&
@@ -274,7 +279,7 @@ function describeSourceChange(fixes: readonly Plan[]): string | undefined {
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {
   const kept = remediations.filter(({ outcome }) =>
-    ['recovered', 'looks_healthy', 'recurred', 'unverified', 'kept'].includes(outcome),
+    ['recovered', 'looks_healthy', 'recurred', 'unverified', 'kept', 'undone'].includes(outcome),
   );
   return proposals.some(({ id, plan }) => {
     const own = operations.filter(({ proposal }) => proposal === id);

@@ -28,6 +28,7 @@ import { createItem, schemas } from '../../../platform/store/schemas.ts';
 import { openTarget, type TargetPorts } from '../../collect/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
 import { buildServicePlans, type FixPorts } from '../service-fix.ts';
+import { addUndoOfUselessFix } from '../undo-useless-fix.ts';
 import { buildLlmRunbookPlans } from './llm-runbooks.ts';
 import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 
@@ -49,8 +50,10 @@ export async function draftFindingProposal(
 ): Promise<DraftResult> {
   const selected = await selectFindingPlan(ports, options);
   if ('refused' in selected) return selected;
-  const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
-  const all = nameAlternatives(plan, [...(selected.alternatives ?? []), ...others]);
+  const { incident, now } = options;
+  const fix = addReportedCause(selected.plan, incident.correction?.likelyCause);
+  const all = nameAlternatives(fix, [...(selected.alternatives ?? []), ...others]);
+  const plan = await addUndoOfUselessFix(ports, fix, incident, now);
   const content = { ...selected, plan, isSimulated: options.isSimulated, ...(all.length > 0 && { alternatives: all }) };
   return { proposal: await attachPullRequests(ports, createProposal(options, content)) };
 }
@@ -132,7 +135,7 @@ export async function rebuildFromFinding(
   const isAwaited = !isSpent && !isSuggested(previous.plan) && hasFiringAlerts(incident);
   const mayReturn = 'refused' in found && found.isResolved && isAwaited;
   const latest = mayReturn ? previousFinding : found;
-  if ('refused' in latest) return { ...latest, isCauseMissing: true };
+  if ('refused' in latest) return latest;
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
   const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
   const evidence = { analysis: current.analysis, cluster: createClusterState(record), guardrails };
@@ -148,10 +151,9 @@ export async function rebuildFromFinding(
     { ...options, finding, cluster, guardrails, isSimulated: reader.isSimulated },
     others,
   );
-  const isCauseMissing = finding.analysis.cause.id !== failure?.cause;
-  if ('refused' in draft) return { ...draft, isCauseMissing };
+  if ('refused' in draft) return draft;
   const writes = [createItem(schemas.finding, getKey(finding.id), finding)];
-  return { ...draft, source: { type: 'finding', finding: finding.id }, writes, isCauseMissing };
+  return { ...draft, source: { type: 'finding', finding: finding.id }, writes };
 }
 
 /** Whether a new diagnosis no longer asks for the values that an approver entered, or asks for them for another change. */

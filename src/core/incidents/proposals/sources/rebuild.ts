@@ -16,7 +16,7 @@ export interface RebuildOptions extends Required<ProposalOptions> {
 }
 
 /** The next proposal, or why there is none. */
-export type RebuildResult = (
+export type RebuildResult =
   | {
       proposal: Proposal;
       /** Replaces the remediation's source. `writes` store what it refers to. */
@@ -27,8 +27,4 @@ export type RebuildResult = (
       refused: string;
       /** Set if no plan is needed any more. */
       isResolved?: boolean;
-    }
-) & {
-  /** Set if the evidence does not show the cause that `failure` was meant to fix. Just after a rollback, it may return. */
-  isCauseMissing?: boolean;
-};
+    };

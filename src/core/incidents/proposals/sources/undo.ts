@@ -1,14 +1,14 @@
 import { createPatch, FILE_HEADERS_ONLY } from 'diff';
 import { applyPatch } from 'rfc6902';
 import { stringify } from 'yaml';
-import { invertChange, listChangedValues } from '../../../../contracts/aws/changes.ts';
+import { listChangedValues } from '../../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { OperationRecord, PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { DeleteStep, FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback, isUndoneByUser, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
@@ -22,6 +22,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
 import { isSameObject } from '../../../execution/executors/kubernetes/client.ts';
 import { isCreatedByPlan } from '../../../execution/executors/kubernetes/create-delete.ts';
+import { swapStep } from '../../../execution/inverse.ts';
 import { computeBlastRadius } from '../../../planning/blast-radius.ts';
 import { toSteps } from '../../../planning/build-plan.ts';
 import { renderDiff } from '../../../planning/diff.ts';
@@ -57,11 +58,11 @@ export async function draftUndoProposal(
     incidentPartition(tenant, incident.id),
     prefixes.operation,
   );
-  const applied = listAppliedSteps(
-    fix,
-    operations.map(({ value }) => value),
+  const built = await buildUndoPlan(
+    ports,
+    { fix, operations: operations.map(({ value }) => value), incident, now },
+    request,
   );
-  const built = buildUndoPlan(request, fix, applied, await fetchStepState(ports, fix, incident, now));
   if ('refused' in built) return built;
   const { cluster } = fix;
   const checked = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
@@ -74,12 +75,19 @@ export async function draftUndoProposal(
   return { proposal: await attachPullRequests(ports, proposal, 'request') };
 }
 
-function buildUndoPlan(
-  { by = 'An approver', reason }: UndoSource,
-  fix: Proposal,
-  applied: readonly AppliedStep[],
-  cluster: ClusterState | undefined,
-): Plan | ActionRefusal {
+/** Builds the plan that undoes a fix from the live objects. What the fix has undone of an earlier one stays undone. */
+export async function buildUndoPlan(
+  ports: Pick<DraftPorts, 'clusters'>,
+  {
+    fix,
+    operations,
+    incident,
+    now,
+  }: { fix: Proposal; operations: readonly OperationRecord[] } & Pick<ProposalOptions, 'incident' | 'now'>,
+  { by = 'An approver', reason }: Pick<UndoSource, 'by' | 'reason'> = {},
+): Promise<Plan | ActionRefusal> {
+  const applied = listAppliedSteps(fix, operations).filter(({ step }) => step.undoes === undefined);
+  const cluster = await fetchStepState(ports, fix, incident, now);
   const { title, action, target, pattern, blastRadius } = fix.plan;
   const undoable = applied.filter(canUndo);
   const writes = cluster ? buildUndoWrites(fix, undoable, cluster) : [];
@@ -101,7 +109,7 @@ function buildUndoPlan(
     title: `Undo${caveat && ' in part'}: ${title}`,
     rootCause: `${by} asked to undo the fix of ${formatUtcMinute(at)}${reason ? `: "${reason}"` : ''}`,
     evidence: [],
-    solution: `Restores the values from before the fix. Its problem may return. Mendgate then checks once, and does not roll back.${caveat}`,
+    solution: `Restores the values from before the fix. Its problem may return. Mendgate then checks the result, and does not roll back.${caveat}`,
     basis: `the inverse of proposal ${fix.id}`,
     confidence: 0,
     pattern,
@@ -110,7 +118,7 @@ function buildUndoPlan(
     target,
     preconditions: [],
     steps,
-    verification: { type: 'none' },
+    verification: getUndoVerification(fix.plan),
     diff: [...writes.map(renderDiff), ...others.map(({ diff }) => diff)].join(''),
     ...(steps.some(hasRollback) && {
       rollback: 'If a step fails, restore the values of the fix.',
@@ -118,6 +126,14 @@ function buildUndoPlan(
     blastRadius: cluster ? computeBlastRadius(writes, cluster) : blastRadius,
   };
   return survivesReconciliation(action.id) || target.kind === 'Node' ? plan : adaptToManagers(plan, writes);
+}
+
+/** An undo is measured on what its fix was for. The checks of a runbook need that runbook's own steps. */
+function getUndoVerification({ verification, preconditions }: Plan): Plan['verification'] {
+  if (verification.type === 'runbook') return { ...verification, checks: [] };
+  if (verification.type !== 'kubernetes') return verification;
+  const affected = [...preconditions.map(({ object }) => object), ...(verification.affected ?? [])];
+  return { type: 'kubernetes', probes: verification.probes, affected };
 }
 
 type InverseWrite = Write & { contentHash?: string };
@@ -205,20 +221,16 @@ function listCommitReversals(object: KubeObject, equivalent: PatchStep, { change
   return changes.every(({ path, before }) => isJsonEqual(readField(undone, path), before)) ? inverse : 'edited';
 }
 
-/** Swaps the values of an AWS or Docker step. Its executor refuses it if the current value is another. */
-function buildSwappedStep(step: PlanStep): { step: PlanStep; diff: string } | undefined {
-  const title = `Undo: ${step.title}`;
-  if (step.type === 'aws.change') {
-    const change = invertChange(step.change);
-    const details = step.details?.map(({ path, before, after }) => ({ path, before: after, after: before }));
-    return (
-      change && { step: { ...step, title, change, details }, diff: renderFields(step.ref, listChangedValues(change)) }
-    );
-  }
-  if (!('change' in step && 'after' in step.change)) return undefined;
-  const { before: after, after: before } = step.change;
+/** Builds the undo of an AWS or Docker step, with its diff. */
+function buildSwappedStep(original: PlanStep): { step: PlanStep; diff: string } | undefined {
+  const swapped = swapStep(original);
+  if (swapped === undefined) return undefined;
+  const step = { ...swapped, title: `Undo: ${original.title}` };
+  if (step.type === 'aws.change') return { step, diff: renderFields(step.ref, listChangedValues(step.change)) };
+  if (!('after' in step.change)) return undefined;
+  const { before, after } = step.change;
   const diff = createPatch(formatResource(step.ref), stringify(before), stringify(after), 'current', 'planned', {
     headerOptions: FILE_HEADERS_ONLY,
   });
-  return { step: { ...step, title, change: { ...step.change, before, after } }, diff };
+  return { step, diff };
 }

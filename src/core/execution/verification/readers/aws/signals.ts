@@ -1,8 +1,10 @@
 // Measures the requests to AWS resources by the roles of their CloudWatch metrics.
+
 import * as z from 'zod';
 import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
 import type { SignalRole } from '../../../../../contracts/aws/resource-types/resource-type.ts';
 import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
+import { undoActionId } from '../../../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
@@ -100,7 +102,9 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   const gap = isImpossible ? 'they have impossible values' : findMetricsGap(record, resource);
   if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
   const { plan } = round.proposal;
-  const brokenAt = toElapsed(round, parseInstant(plan.action.params.at) ?? getIncidentStart(round));
+  // The time of an undo is that of the fix, and what came just before that was the fault.
+  const changedAt = plan.action.id === undoActionId ? undefined : parseInstant(plan.action.params.at);
+  const brokenAt = toElapsed(round, changedAt ?? getIncidentStart(round));
   const timeoutSeconds = isViewOf(view, 'function') ? view.state.timeoutSeconds : 0;
   const state = State.safeParse(previous?.state).data ?? { ...findNorm(counts, brokenAt), timeoutSeconds };
   // Only a plan that restores a state says that its target must be in use. A dead-letter queue, for example, is idle.

@@ -1,0 +1,70 @@
+// After "Still failing", the next plan also undoes the earlier fix, so that useless changes do not pile up.
+
+import { undoActionId } from '../../../contracts/changes/revert.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { getRiskRank, type Plan } from '../../../contracts/remediation/plan.ts';
+import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { versionPath } from '../../actions/patch.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { checkLivePlan } from '../../planning/live-state.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { loadControlRecords } from '../controls/list.ts';
+import { listUselessFixes } from '../useless-fixes.ts';
+import { buildUndoPlan } from './sources/undo.ts';
+
+/**
+ * Appends the undo of the incident's latest useless fix to a plan. The plan matters more than the undo, so it is
+ * returned unchanged if the undo would delay it, interfere with it or need a confirmation.
+ */
+export async function addUndoOfUselessFix(
+  ports: Pick<Ports, 'store' | 'clusters' | 'aws' | 'settings'>,
+  plan: Plan,
+  incident: Incident,
+  now: Instant,
+): Promise<Plan> {
+  const isFirstPlan = (incident.investigation?.number ?? 1) === 1;
+  if (isFirstPlan || plan.steps.length === 0 || !plan.steps.every(isDirectChange)) return plan;
+  const records = await loadControlRecords(ports.store, incident);
+  const [fix] = listUselessFixes(records);
+  // A submitted plan is somebody else's change. More of the same, such as a still larger limit, builds on the fix.
+  if (fix === undefined || fix.submission || isSameAction(fix.plan, plan)) return plan;
+  const undo = await buildUndoPlan(ports, { fix, operations: records.operations, incident, now });
+  if ('refused' in undo || !undo.steps.every((step) => isIndependent(step, plan))) return plan;
+
+  const { risk } = undo.action;
+  const combined: Plan = {
+    ...plan,
+    solution: `${plan.solution} The plan also undoes "${fix.plan.title}", which did not help.`,
+    action: getRiskRank(risk) > getRiskRank(plan.action.risk) ? { ...plan.action, risk } : plan.action,
+    parts: [...(plan.parts ?? []), { action: undoActionId, risk }],
+    steps: [...plan.steps, ...undo.steps.map((step) => ({ ...step, undoes: fix.id }))],
+    diff: plan.diff + undo.diff,
+    rollback: [`Apply "${fix.plan.title}" again.`, plan.rollback].filter(Boolean).join(' '),
+  };
+  const checked = await checkLivePlan(ports, { plan: combined, cluster: incident.cluster }, incident, now);
+  if ('refused' in checked) return plan;
+  return (checked.plan.toConfirm?.length ?? 0) > (plan.toConfirm?.length ?? 0) ? plan : checked.plan;
+}
+
+/** A commit, a command and a step of a user can each take hours. */
+const isDirectChange = (step: PlanStep): boolean =>
+  !isUserStep(step) && !['git.change', 'runbook.step', 'command'].includes(step.type);
+
+const isSameAction = (fix: Plan, plan: Plan): boolean =>
+  fix.action.id === plan.action.id && toTargetKey(fix.target) === toTargetKey(plan.target);
+
+/** Whether a step of the undo still applies after a plan has run. The plan may need an object that the undo deletes. */
+function isIndependent(step: PlanStep, plan: Plan): boolean {
+  if (!isDirectChange(step) || step.type === 'kubernetes.delete') return false;
+  return plan.steps
+    .filter(({ ref }) => toTargetKey(ref) === toTargetKey(step.ref))
+    .every((other) => {
+      if (step.type !== 'kubernetes.patch' || other.type !== step.type) return false;
+      // Adding or removing an element moves the others of its list, and every patch changes the version.
+      const written = [...other.changes.map(({ path }) => path.replace(/\/\d+$/, '')), versionPath];
+      return !step.patch.some(({ path }) => written.some((field) => isWithin(path, field) || isWithin(field, path)));
+    });
+}
+
+const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
