@@ -27,8 +27,8 @@ export async function addUndoOfUselessFix(
   if (isFirstPlan || plan.steps.length === 0 || !plan.steps.every(isDirectChange)) return plan;
   const records = await loadControlRecords(ports.store, incident);
   const [fix] = listUselessFixes(records);
-  // A submitted plan is somebody else's change. More of the same, such as a still larger limit, builds on the fix.
-  if (fix === undefined || fix.submission || isSameAction(fix.plan, plan)) return plan;
+  // A submitted plan is somebody else's change.
+  if (fix === undefined || fix.submission) return plan;
   const undo = await buildUndoPlan(ports, { fix, operations: records.operations, incident, now });
   if ('refused' in undo || !undo.steps.every((step) => isIndependent(step, plan))) return plan;
 
@@ -51,9 +51,6 @@ export async function addUndoOfUselessFix(
 const isDirectChange = (step: PlanStep): boolean =>
   !isUserStep(step) && !['git.change', 'runbook.step', 'command'].includes(step.type);
 
-const isSameAction = (fix: Plan, plan: Plan): boolean =>
-  fix.action.id === plan.action.id && toTargetKey(fix.target) === toTargetKey(plan.target);
-
 /** Whether a step of the undo still applies after a plan has run. The plan may need an object that the undo deletes. */
 function isIndependent(step: PlanStep, plan: Plan): boolean {
   if (!isDirectChange(step) || step.type === 'kubernetes.delete') return false;
@@ -61,10 +58,13 @@ function isIndependent(step: PlanStep, plan: Plan): boolean {
     .filter(({ ref }) => toTargetKey(ref) === toTargetKey(step.ref))
     .every((other) => {
       if (step.type !== 'kubernetes.patch' || other.type !== step.type) return false;
-      // Adding or removing an element moves the others of its list, and every patch changes the version.
-      const written = [...other.changes.map(({ path }) => path.replace(/\/\d+$/, '')), versionPath];
+      // Every patch changes the version.
+      const written = [...other.changes.map(({ path }) => getFieldGroup(path)), versionPath];
       return !step.patch.some(({ path }) => written.some((field) => isWithin(path, field) || isWithin(field, path)));
     });
 }
+
+/** Values that limit each other, such as requests and limits, count as one, and so do the elements of a list. */
+const getFieldGroup = (path: string): string => path.replace(/(?<=\/resources)\/.*|\/(?:\d+|m(?:in|ax)Replicas)$/, '');
 
 const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
