@@ -31,7 +31,6 @@ export async function findRequestAddress(
   proposal: Proposal,
 ): Promise<RequestAddress | undefined> {
   const { tenant, incident, plan } = proposal;
-  if (plan.verification.type === 'none') return undefined;
   if ((await settings.read(tenant, 'recovery')).value.sendRequests === false) return undefined;
   const probes = [...(await listConfiguredProbes(settings, proposal)), ...(plan.verification.probes ?? [])];
   // A manifest names no cluster, so with several clusters it could describe a namesake.
