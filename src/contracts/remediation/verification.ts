@@ -42,6 +42,8 @@ export const Indicator = z.strictObject({
   relation: z.enum(['affected', 'control', 'neighbor', 'other_fault']),
   /** Set if it measures the service's work. Only such an indicator can confirm a recovery, and any other can only object. */
   isWork: z.literal(true).optional(),
+  /** Set if it was measured too briefly before the fix to show how a fault comes and goes. */
+  isBaselineShort: z.literal(true).optional(),
   /** The ID of a more direct indicator. This one is ignored while that one is good or bad. */
   outrankedBy: z.string().optional(),
   /** For how long after a right fix it can still be bad. A failure in that time only delays the verdict. */

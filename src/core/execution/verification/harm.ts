@@ -15,7 +15,7 @@ const minUnhealthyRise = 0.5;
 export function showsHarm(course: Course, rollout: Rollout): boolean {
   const { indicator, spell } = course;
   const hasLasted = sumSeconds(spell) >= harmSeconds;
-  if (indicator.kind === 'requests') return hasLasted && failsMoreRequests(course);
+  if (indicator.kind === 'requests') return hasLasted && !indicator.isBaselineShort && failsMoreRequests(course);
   if (indicator.kind !== 'availability' || rollout.is === 'running') return false;
   // A rollout that has stalled or failed has had its time already.
   return course.now === 'bad' && (hasLasted || rollout.is !== 'complete') && hasLostPods(course);

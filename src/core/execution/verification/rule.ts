@@ -22,8 +22,12 @@ export interface Run {
 
 /** Lists the runs of the indicators that can confirm a recovery, with the one that should pass first at the start. */
 export function listRunsToConfirm(affected: readonly Course[], settings: RecoverySettings): Run[] {
-  return selectWork(affected)
-    .map((course) => getRun(course, settings))
+  const work = selectWork(affected);
+  // A short baseline shows no pauses, so those that the other indicators have shown apply to it.
+  const getPause = (course: Course) =>
+    Math.max(...(course.indicator.isBaselineShort ? work : [course]).map(({ before }) => getUnlikelyPause(before)));
+  return work
+    .map((course) => getRun(course, getPause(course), settings))
     .sort((a, b) => getRemainingSeconds(a) - getRemainingSeconds(b));
 }
 
@@ -39,8 +43,8 @@ export function selectWork(affected: readonly Course[]): Course[] {
 const hadMoreThanStrays = ({ before }: Course): boolean =>
   hasUnusualFailures({ total: sumTotals(before), failed: sumFailures(before) }, 0);
 
-function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
-  const { indicator, before, after, relapses } = course;
+function getRun(course: Course, pauseSeconds: number, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
+  const { indicator, after, relapses } = course;
   const slots = selectSlots(selectLastRun(after, 'good'), indicator);
   // One slot of a coarse source can fall into a pause that its earlier slots could not show.
   const minSeconds = stabilityWindowSeconds + Math.max(0, (indicator.stepSeconds ?? 0) - slotSeconds);
@@ -48,7 +52,7 @@ function getRun(course: Course, { stabilityWindowSeconds, minRequests }: Recover
     course,
     seconds: sumSeconds(slots),
     requests: sumTotals(slots),
-    requiredSeconds: 2 ** relapses * Math.max(minSeconds, getUnlikelyPause(before)),
+    requiredSeconds: 2 ** relapses * Math.max(minSeconds, pauseSeconds),
     requiredRequests: 2 ** relapses * (indicator.kind === 'requests' ? minRequests : 0),
   };
 }

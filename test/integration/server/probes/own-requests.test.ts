@@ -11,12 +11,12 @@ import { serve } from '../../../support/probes.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
-/** Proposes a fix for a service of which every tenth request fails. */
-async function propose({ isFixed = true, recovery = {} as Partial<RecoverySettings> } = {}) {
+/** Proposes a fix for a service of which every tenth request fails, and every `everyAfter`-th after the fix. */
+async function propose({ everyAfter = Infinity, recovery = {} as Partial<RecoverySettings> } = {}) {
   let requests = 0;
   const origin = await serve((_request, response) => {
-    const isFaulty = !isFixed || server.appliedCount() === 0;
-    response.writeHead(++requests % 10 === 0 && isFaulty ? 503 : 200).end();
+    const every = server.appliedCount() === 0 ? 10 : everyAfter;
+    response.writeHead(++requests % every === 0 ? 503 : 200).end();
   });
   const url = `${origin}/cart`;
   const server = await startTestServer({
@@ -72,13 +72,22 @@ test('own requests confirm a fix of a rare failure, and stop with the verdict', 
 });
 
 test('a fix that leaves one request in ten failing is still failing', async () => {
-  const { server, url, decide, readVerification } = await propose({ isFixed: false });
+  const { server, url, decide, readVerification } = await propose({ everyAfter: 10 });
   await decide('approved');
   await server.until('the end', () => findEndedIncident(server));
   expect(await readVerification()).toMatchObject({
     verdict: 'still_failing',
     message: expect.stringContaining(`Mendgate's requests to ${url} failed`),
   });
+});
+
+test('a fix after which all requests fail is worse, if they were measured for five minutes before', async () => {
+  const { server, decide, wait, readVerification } = await propose({ everyAfter: 1 });
+  await wait(400);
+  await decide('approved');
+  await server.untilApplied();
+  await wait(120);
+  expect((await readVerification()).verdict).toBe('worse');
 });
 
 test('requests stop with the kill switch, after an hour of waiting, and with a rejection', async () => {

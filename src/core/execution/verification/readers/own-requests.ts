@@ -7,14 +7,21 @@ import type { Indicator, Measurement } from '../../../../contracts/remediation/v
 import { toAddress } from '../../../probes/own-requests/address.ts';
 import { keptSeconds, loadBatches, sendDueRequests } from '../../../probes/own-requests/send.ts';
 import { measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
-import { isBad, isConclusive, roundTime, selectBefore } from '../timeline.ts';
+import { isBad, isConclusive, roundTime, selectBefore, sumSeconds } from '../timeline.ts';
 import { isKubeletPath } from './kubernetes/probe-paths.ts';
-import { assertClockAfterStart, type Definition, findIndicator, type Round, recordSample, toElapsed } from './round.ts';
+import {
+  assertClockAfterStart,
+  baselinePeriod,
+  type Definition,
+  findIndicator,
+  type Round,
+  recordSample,
+  toElapsed,
+} from './round.ts';
 
 const id = 'own requests';
 /** A load balancer takes a moment to send requests to new pods. */
 export const probeLagSeconds = 30;
-const baselineSeconds = 600;
 /** Without a limit from an owner, an answer fails if it takes this many times as long as usual, and at least `minMs`. */
 const slowness = { factor: 10, minMs: 2000 };
 
@@ -26,7 +33,7 @@ export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   assertClockAfterStart(round);
   const refusal = await sendDueRequests(ports, proposal.tenant, address, now);
   const batches = (await loadBatches(ports.store, proposal.tenant, address)).filter(
-    ({ at }) => at <= now && toElapsed(round, at) > -baselineSeconds,
+    ({ at }) => at <= now && toElapsed(round, at) > -baselinePeriod.maxSeconds,
   );
   const previous = findIndicator(round, id);
   const state = updateState(readState(previous), address, batches);
@@ -40,6 +47,7 @@ export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   const name = `Mendgate's requests to ${address.url}`;
   const definition: Definition = { id, name, resource, kind: 'requests', lagSeconds: probeLagSeconds, state };
   if (!(await isKubeletPath(round, address.url))) definition.isWork = true;
+  if (sumSeconds(selectBefore(measured)) < baselinePeriod.minSeconds) definition.isBaselineShort = true;
   if (problem !== undefined)
     return [recordSample(round, definition, { is: 'unknown', message: `${name} cannot be sent (${problem})` })];
   return [{ ...definition, relation: 'affected', reader: round.reader, measurements: measured }];

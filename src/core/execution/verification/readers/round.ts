@@ -43,7 +43,7 @@ export type Sample = Omit<Measurement, 'from' | 'to'>;
 export type Period = Pick<Measurement, 'from' | 'to'>;
 
 /** The time before the fix is measured from just before the first alert, within these bounds. */
-const baselinePeriod = { leadSeconds: 60, minSeconds: 300, maxSeconds: 600 };
+export const baselinePeriod = { leadSeconds: 60, minSeconds: 300, maxSeconds: 600 };
 /** A failure can precede its alert by 15 minutes or more, so what is usual is read from before that. */
 const usualPeriod = { fromSeconds: 3600, toSeconds: 1800 };
 /** After a longer interruption, only this much of the missed time is read again. */

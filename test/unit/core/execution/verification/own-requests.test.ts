@@ -42,7 +42,7 @@ test.each<[string, Reply, Reply, string]>([
   ['slow answers become fast', [200, 4000], ok, 'recovered'],
   ['errors go on', [503, 5], [503, 5], 'still_failing'],
   ['errors turn into timeouts', [503, 5], [0, 5000], 'still_failing'],
-  ['answers become slow', ok, [200, 4000], 'worse'],
+  ['answers become slow', ok, [200, 4000], 'still_failing'],
   ['answers are always slow', [200, 4000], [200, 4000], 'looks_healthy'],
   ['nothing has failed', ok, ok, 'looks_healthy'],
   ['Mendgate has no route', [0, 5000], [0, 5000], 'looks_healthy'],
@@ -85,4 +85,15 @@ test("Mendgate's requests in an access log are not those of users", async () => 
     (await runToVerdict(() => ({ log: toLog(200, agent) }), { before: { ready: 2, log: toLog(503, agent) } })).verdict;
   expect(await verifyLog('curl/8.5')).toBe('recovered');
   expect(await verifyLog('mendgate-probe')).toBe('looks_healthy');
+});
+
+test('a short baseline does not pass in a pause like those that the log showed', async () => {
+  const line = (status: number) =>
+    `10.0.0.1 - - [06/Mar/2026:12:00:00 +0000] "GET /cart HTTP/1.1" ${status} 5 "-" "curl"`;
+  const log = (second: number) => [line(second < 0 && second % 90 > -20 && second > -300 ? 503 : 200)];
+  const check = await start([503, 5], 'probe', { log });
+  const verdicts: string[] = [];
+  for (let seconds = 15; seconds <= 600; seconds += 15) verdicts.push((await check(seconds, ok)).verdict);
+  expect(verdicts.slice(0, 12)).not.toContain('recovered');
+  expect(verdicts).toContain('recovered');
 });
