@@ -218,11 +218,11 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
     .waitFor();
   await capture(page, 'checkpoint');
   await confirm(page, 'Run this step');
-  await page.getByText('recovered', { exact: true }).first().waitFor();
+  await page.getByText('looks healthy', { exact: true }).first().waitFor();
   expect(await sql('SELECT paused FROM queues')).toBe('f');
   await page.goto(incidentUrl);
-  await page.getByText('recovered', { exact: true }).first().waitFor();
-  await capture(page, 'recovered');
+  await page.getByText('looks healthy', { exact: true }).first().waitFor();
+  await capture(page, 'looks-healthy');
   await page.getByRole('link', { name: 'Runbooks', exact: true }).click();
   await page.getByRole('row', { name: 'active v4' }).waitFor();
   await page.setViewportSize({ width: 390, height: 844 });

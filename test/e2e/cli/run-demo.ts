@@ -16,7 +16,7 @@ export interface DemoResult {
   killedAtMs: number | undefined;
 }
 
-const finalStatuses = new Set(['recovered', 'escalated', 'closed']);
+const finalStatuses = new Set(['recovered', 'looks_healthy', 'escalated', 'closed']);
 const timeoutMs = 120_000;
 /** Long enough that polling does not dominate the server's load. */
 const pollIntervalMs = 150;

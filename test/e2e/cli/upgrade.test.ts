@@ -56,12 +56,12 @@ describe.each(releases)('the data directory of %s', (release) => {
       }),
     );
     await pollUntil(
-      'a recovery',
+      'the verdict',
       async () => {
         const pages = await Promise.all(
           details.map((path) => server.get<{ remediations: { outcome?: string }[] }>(path)),
         );
-        return pages.some(({ remediations }) => remediations.some(({ outcome }) => outcome === 'recovered'));
+        return pages.some(({ remediations }) => remediations.some(({ outcome }) => outcome === 'looks_healthy'));
       },
       { timeoutMs: 110_000 },
     );

@@ -125,7 +125,7 @@ test("without a model, the owner's change is reverted, verified and undone", asy
   expect(request.dryRun).toMatchObject({ ok: true, methods: ['server'] });
   expect(await server.approve(request, { confirm: true })).toMatchObject({ status: 200 });
   const incident = await server.waitForEnd(namespace);
-  expect(incident.status).toBe('recovered');
+  expect(incident.status).toBe('looks_healthy');
   expect(await readMemory(namespace)).toBe('256Mi');
 
   const asked = await server.send('POST', `/api/v1/proposals/incidents/${incident.id}`, { type: 'undo' });
@@ -158,7 +158,7 @@ test("a model's edit of the Deployment is refused with the name of its owner, wh
   expect(request.steps).toMatchObject([{ title: 'Patch Cache cart', runBy: 'mendgate' }]);
   expect(request.plan.unlinked).toBeUndefined();
   expect(await server.approve(request, { confirm: true })).toMatchObject({ status: 200 });
-  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
+  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'looks_healthy' });
   expect(await readMemory(namespace)).toBe('128Mi');
   expect(JSON.stringify([seen, request])).not.toContain(password);
 });
@@ -181,7 +181,7 @@ test('a deleted custom resource is recreated, and its operator brings the worklo
   expect(request.steps).toMatchObject([{ title: 'Create Cache cart', runBy: 'mendgate' }]);
   expect(await server.approve(request, { confirm: true })).toMatchObject({ status: 200 });
   const incident = await server.waitForEnd(namespace);
-  expect(incident.status).toBe('recovered');
+  expect(incident.status).toBe('looks_healthy');
   expect((await kube.deployment('cart')).status?.readyReplicas).toBe(2);
 
   const asked = await server.send('POST', `/api/v1/proposals/incidents/${incident.id}`, { type: 'undo' });
@@ -213,5 +213,5 @@ test('without the grant, a user runs the command, and the plan names the grant',
     env: { KUBECONFIG: controlPlane.kubeconfigs.admin, HOME: controlPlane.dir },
   };
   expect(await paste(command, 'bash', terminal)).toMatchObject({ code: 0, stderr: '' });
-  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
+  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'looks_healthy' });
 });

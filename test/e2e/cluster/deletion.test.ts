@@ -133,7 +133,7 @@ describe("a model's deletion", () => {
     await server.approve(request, { confirm: true });
     await wait('the deletion', async () => !(await kube.exists('EndpointSlice', 'cart-old')));
     await resolve();
-    expect(await server.waitForEnd('slice')).toMatchObject({ status: 'recovered' });
+    expect(await server.waitForEnd('slice')).toMatchObject({ status: 'looks_healthy' });
 
     await undo();
     await wait('the undo', () => kube.exists('EndpointSlice', 'cart-old'));
@@ -155,7 +155,7 @@ describe("a model's deletion", () => {
     await server.approve(request, { confirm: true });
     await wait('the deletion of the pods', async () => (await kube.pods('cart-copy')).length === 0);
     await resolve();
-    expect(await server.waitForEnd('stray')).toMatchObject({ status: 'recovered' });
+    expect(await server.waitForEnd('stray')).toMatchObject({ status: 'looks_healthy' });
     expect(await kube.listOwners('cart-copy', ['Secret'])).toEqual([[]]);
 
     await undo();

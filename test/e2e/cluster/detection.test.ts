@@ -82,7 +82,7 @@ test.concurrent.each([
     await waitForIncident(
       namespace,
       'the end',
-      ({ status, closedAs }) => closedAs === 'resolved' || status === 'recovered',
+      ({ status, closedAs }) => closedAs === 'resolved' || status === 'looks_healthy',
     );
     expect(await listIncidents(namespace)).toMatchObject([{ alerts: 1 }]);
   },

@@ -130,7 +130,7 @@ describe('end to end on a real control plane', () => {
 
       expect(await server.approve(approvalRequest)).toMatchObject({ status: 200, body: { status: 'approved' } });
       const ended = await server.waitForEnd(namespace);
-      expect(ended, server.output()).toMatchObject({ status: 'recovered' });
+      expect(ended, server.output()).toMatchObject({ status: 'looks_healthy' });
       const deployment = await createWorkloadClient(admin, namespace).deployment('cart');
       expect(getFixedValue(deployment)).toEqual(expected);
       expect(deployment.spec?.replicas).toBe(2);
@@ -198,13 +198,13 @@ describe('end to end on a real control plane', () => {
       expect(request.plan.action.params).toMatchObject({ memoryLimit });
       await server.approve(request);
     }
-    expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
+    expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'looks_healthy' });
 
     await patchDeployment(admin, namespace, 'cart', fault.inject);
     await submit();
     const { plan } = await server.waitForRequest(namespace);
     expect(plan.action.params).toMatchObject({ memoryLimit: '256Mi' });
-    expect(plan.basis).toContain('recovered 1 of 1 time here, where other values failed 1 time;');
+    expect(plan.basis).toContain('looked healthy 1 of 1 time here, where other values failed 1 time;');
   });
 
   test('a plan is not routine if the API server denies a list that the safety check needs', async () => {
@@ -309,5 +309,8 @@ test('`clusters connect` grants enough for a fix in the chosen namespace, and no
 
   await server.sendAlert(buildAlertPayload(namespace, 'cart'));
   await server.approve(await server.waitForRequest(namespace));
-  expect(await server.waitForEnd(namespace), server.output()).toMatchObject({ cluster: 'prod', status: 'recovered' });
+  expect(await server.waitForEnd(namespace), server.output()).toMatchObject({
+    cluster: 'prod',
+    status: 'looks_healthy',
+  });
 });

@@ -87,7 +87,7 @@ test('a model that gets the error of a dry run plans for the webhook and the rel
   const ignore = [{ op: 'replace', path: '/webhooks/0/failurePolicy', value: 'Ignore' }];
   await admin('PATCH', `${webhooksPath}/${namespace}`, ignore, { type: patchTypes.json });
   await server.report(pause);
-  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'recovered' });
+  expect(await server.waitForEnd(namespace)).toMatchObject({ status: 'looks_healthy' });
 });
 
 test('a model can change a workload in another namespace, once the approver confirms that target', async () => {

@@ -28,7 +28,7 @@ test('the first plan fixes each fault and makes nothing worse', { timeout }, asy
   for (const result of results)
     expect
       .soft(result, `${result.scenario.name}: ${result.reason}`)
-      .toMatchObject({ isRecovered: true, verdict: 'recovered', regressions: [] });
+      .toMatchObject({ isRecovered: true, verdict: 'looks_healthy', regressions: [] });
 });
 
 test('a failed fix is rolled back and leaves no pod on its revision', { timeout }, async () => {

@@ -24,7 +24,7 @@ async function expectAll({ call }: DemoDeployment, wanted: Incident['status']): 
   const startedAt = performance.now();
   const listSettled = async () => {
     const { items } = await call<ListResponse<Incident>>('/incidents?limit=100');
-    return items.filter(({ status }) => [wanted, 'escalated', 'closed'].includes(status));
+    return items.filter(({ status }) => [wanted, 'looks_healthy', 'escalated', 'closed'].includes(status));
   };
   await expect.poll(listSettled, { timeout: 1_800_000, interval: 5000 }).toHaveLength(outages.length);
   expect((await listSettled()).filter(({ status }) => status !== wanted).map(({ reason }) => reason)).toEqual([]);

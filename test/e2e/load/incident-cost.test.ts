@@ -70,7 +70,7 @@ test.for([
       alerts: payload.alerts.map((alert) => ({ ...alert, ...resolved })),
     });
     const incident = await deployment.waitForIncidentEnd(namespace, token, waitOptions.timeout);
-    expect(incident.status).toBe('recovered');
+    expect(incident.status).toBe('looks_healthy');
     const states = await listTransitions(deployment, incident.id);
     const checks = states.filter((state) => state === 'Verify recovery').length;
 

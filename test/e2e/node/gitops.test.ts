@@ -244,7 +244,7 @@ describe.skipIf(nodeDirectory === undefined).concurrent('a bad commit under Argo
     await mendgate('approve', code, '--yes');
     await mergeNext();
     const ended = await waitForOutcome(incident);
-    expect(ended, ended.reason).toMatchObject({ outcome: 'recovered' });
+    expect(ended, ended.reason).toMatchObject({ outcome: 'looks_healthy' });
     expect(await kubectl('exec', '-n', namespace, 'deployment/cart', '--', 'env')).toContain('MODE=cached');
     expect(await repository.git('diff', good)).toBe('');
     expect(await repository.listPullRequests('all')).toMatchObject([{ merged: true }]);

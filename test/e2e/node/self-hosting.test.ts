@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import { buildAlertPayload } from '../../support/cluster/helpers.ts';
 import { writeFastConfig } from '../../support/process/fast-config.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
@@ -181,11 +182,9 @@ describe('the Helm chart', () => {
 
   async function expectRecovery({ name, healthy }: (typeof faults)[number], request: ApprovalDetails): Promise<void> {
     const { status } = await waitFor(`the incident of ${name} to end`, async () =>
-      (await list<Incident>('incidents')).find(
-        ({ id, status }) => id === request.incident && ['recovered', 'escalated', 'closed'].includes(status),
-      ),
+      (await list<Incident>('incidents')).find(({ id, status }) => id === request.incident && isSettled(status)),
     );
-    expect(status).toBe('recovered');
+    expect(status).toBe('looks_healthy');
     await waitForRollout(name);
     const deployment: V1Deployment = JSON.parse(
       await kubectl('get', '-n', getNamespace(name), `deployment/${name}`, '-o', 'json'),

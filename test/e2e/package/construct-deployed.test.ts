@@ -8,6 +8,7 @@ import { systemClock } from '../../../src/adapters/shared/system-clock.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 import { connectDemoCluster } from '../../../tools/stack/demo/cluster-api.ts';
 import { deployDemo } from '../../../tools/stack/demo/deployment.ts';
@@ -70,9 +71,7 @@ test('a stack in a Stage takes an alarm of its app through an emailed approval t
   await setAlarm('OK');
 
   const findEnded = async () =>
-    (await call<ListResponse<Incident>>('/incidents')).items.find(({ status }) =>
-      ['recovered', 'escalated', 'closed'].includes(status),
-    );
+    (await call<ListResponse<Incident>>('/incidents')).items.find(({ status }) => isSettled(status));
   expect(await pollUntil('the end of the incident', findEnded, waitOptions)).toMatchObject({
     source: 'cloudwatch',
     status: 'recovered',

@@ -15,7 +15,9 @@ export function describeProblems(courses: readonly Course[]): string {
   const isNew = (course: Course) =>
     course.now !== 'unknown' ||
     course === courses.find(({ indicator, now }) => indicator.reader === course.indicator.reader && now === 'unknown');
-  const problems = courses
+  // That an indicator has yet to be measured is worth saying only if nothing else is.
+  const measured = courses.filter(({ indicator }) => selectSince(indicator.measurements, 0).length > 0);
+  const problems = (measured.length > 0 ? measured : courses)
     .filter(isNew)
     .map(({ indicator, after }) =>
       describeProblem(indicator, after.length > 0 ? after : selectSince(indicator.measurements, 0)),

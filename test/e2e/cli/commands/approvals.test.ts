@@ -26,7 +26,7 @@ test('incidents show --verbose prints a working command for selecting an alterna
   const approved = await run('approve', next.code, '--yes');
   expect(approved.stdout).toMatch(/checkout:1\.4\.2[\s\S]*Approved/);
   expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
-    status: 'recovered',
+    status: 'looks_healthy',
   });
 });
 

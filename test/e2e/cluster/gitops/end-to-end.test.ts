@@ -234,7 +234,7 @@ describe.concurrent('GitOps', () => {
       expect(host.git('diff', '--name-only', 'main', pull.branch)).toBe(file);
       host.merge(pull);
       await sync();
-      expect(await waitForEnd(request)).toMatchObject({ outcome: 'recovered' });
+      expect(await waitForEnd(request)).toMatchObject({ outcome: 'looks_healthy' });
       expect(await createWorkloadClient(admin, form).isHealthy('cart')).toBe(true);
       expect(host.pulls).toHaveLength(1);
       expect(readFileSync(join(host.dir, file), 'utf8')).toContain('# An unrelated edit');
@@ -295,7 +295,7 @@ describe.concurrent('GitOps', () => {
       'app/kustomization.yaml': 'resources: [../base]\npatches: [{path: fix.yaml}]',
     });
     await sync();
-    expect(await waitForEnd(request)).toMatchObject({ outcome: 'recovered' });
+    expect(await waitForEnd(request)).toMatchObject({ outcome: 'looks_healthy' });
     expect(host.pulls).toEqual([]);
   });
 
@@ -309,7 +309,7 @@ describe.concurrent('GitOps', () => {
     const request = await alert('release');
     expect(request.plan.solution).toContain('resources.limits.memory=128Mi');
     await approve(request);
-    expect(await waitForEnd(request)).toMatchObject({ outcome: 'recovered' });
+    expect(await waitForEnd(request)).toMatchObject({ outcome: 'looks_healthy' });
     await helm('upgrade', ...release);
     expect(await getLimit()).toBe('64Mi');
     await helm('upgrade', ...release, '--set=resources.limits.memory=256Mi');

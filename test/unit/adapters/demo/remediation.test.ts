@@ -47,9 +47,10 @@ const fixes: [ScenarioName, string, PatchOp[]][] = [
 ];
 
 describe('a correct fix', () => {
-  test.each(fixes)('%s recovers', async (scenario, name, ops) => {
+  test.each(fixes)('ends the outage %s', async (scenario, name, ops) => {
     const verification = await remediate(setUpDemo(scenario), name, ops);
-    expect(verification).toMatchObject({ verdict: 'recovered' });
+    // In the other outages, the old pods go on serving.
+    expect(verification).toMatchObject({ verdict: scenario === 'demo-memory' ? 'recovered' : 'looks_healthy' });
     // Recovery takes the rollout plus one quiet period, well before the deadline.
     expect(verification.elapsedSeconds).toBeLessThan(120);
   });
@@ -58,18 +59,18 @@ describe('a correct fix', () => {
 describe('an incorrect fix', () => {
   test.each(['256Mi', '1Gi', '8Gi'])('a leak recurs with a limit of %s', async (to) => {
     const verification = await remediate(setUpDemo('demo-leak'), 'search', limit('128Mi', to));
-    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
+    expect(verification).toMatchObject({ verdict: 'still_failing' });
     expect(verification.message).toContain('the problem recurred on the new revision');
   });
   test('an insufficient memory increase does not recover', async () => {
     const verification = await remediate(setUpDemo('demo-memory'), 'cart', limit('64Mi', '80Mi'));
-    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
+    expect(verification).toMatchObject({ verdict: 'still_failing' });
   });
   test('another missing image does not recover', async () => {
     const verification = await remediate(setUpDemo('demo-image'), 'checkout', [
       { op: 'replace', path: `${app}/image`, value: 'x:1' },
     ]);
-    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
+    expect(verification).toMatchObject({ verdict: 'still_failing' });
   });
 });
 

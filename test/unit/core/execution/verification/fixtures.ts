@@ -264,13 +264,11 @@ export interface Fix extends FixOptions {
   /** The namespace before the fix. By default, the Service of `cart` has no endpoints. */
   before?: Partial<Shop>;
   plan?: Partial<Plan>;
-  /** The longest time between two failures that the diagnosis has seen. */
-  gap?: number;
   kind?: Shop['kind'];
 }
 
-const toPlan = ({ kind, gap = 10, plan }: Fix): Plan =>
-  buildTemplatePlan(buildTarget(kind), { verification: { type: 'kubernetes', longestGapSeconds: gap }, ...plan });
+const toPlan = ({ kind, plan }: Fix): Plan =>
+  buildTemplatePlan(buildTarget(kind), { verification: { type: 'kubernetes' }, ...plan });
 
 /** Measures the namespace just before execution. */
 export const startFix = (fix: Fix) =>

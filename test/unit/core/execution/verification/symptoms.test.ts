@@ -53,7 +53,7 @@ describe("the alert's Service, which does not select the plan's target", () => {
 describe('a failure that took a while to appear', () => {
   test('must stay away for two of its intervals if they exceed an hour, and that is no evidence for the fix', async () => {
     async function checkAt(end: number, ready: number) {
-      const { check } = await startFix({ gap: 4000, before: { ready } });
+      const { check } = await startFix({ before: { ready } });
       for (let seconds = 10; seconds < end; seconds += 600) await check(toMoment(shop(), seconds));
       return check(toMoment(shop(), end));
     }

@@ -27,41 +27,27 @@ import {
 
 const stillFailing: RevalidationResult = { is: 'valid' };
 const stayingAt = (state: Shop, ...seconds: number[]) => seconds.map((second) => ({ at: second, shop: state }));
-const restartedWindow = { verdict: 'pending', message: 'All checks have passed for 0 s of 60 s.' };
+const restartedWindow = { verdict: 'pending', expectedSeconds: 60 };
 const healthyAt = (...seconds: number[]) => seconds.map((second) => ({ at: second }));
 
-describe('recovered', () => {
+describe('looks healthy', () => {
   test('when every check in the window passes', async () => {
     const verification = await runChecks(healthyAt(10, 30, 50, 70));
     expect(verification).toMatchObject({
-      verdict: 'recovered',
+      verdict: 'looks_healthy',
       rollout: { effectAt: 10 },
       checks: 4,
     });
-    expect(verification.message).toBe(
-      'All checks passed for 60 s. The recovery shows in the health of Deployment shop/cart. No requests were measured.',
-    );
+    expect(verification.message).toMatch(/^Nothing fails now\. To confirm a recovery, /);
     expect(Verification.parse(verification)).toEqual(verification);
   });
 
   test.each([
     [69.999, 'pending'],
-    [70, 'recovered'],
-    [70.001, 'recovered'],
+    [70, 'looks_healthy'],
+    [70.001, 'looks_healthy'],
   ])('exactly at the end of the window: %d s', async (second, verdict) => {
     expect((await runChecks(healthyAt(10, second))).verdict).toBe(verdict);
-  });
-
-  test('after twice the longest interval between failures, if that is longer', async () => {
-    expect((await runChecks(healthyAt(10, 70, 129.9), { gap: 60 })).verdict).toBe('pending');
-    expect((await runChecks(healthyAt(10, 70, 130), { gap: 60 })).verdict).toBe('recovered');
-  });
-
-  test('after a window of at most an hour', async () => {
-    const slow = { gap: 3000 };
-    const earlier = [10, 610, 1210, 1810, 2410, 3010];
-    expect((await runChecks(healthyAt(...earlier, 3609), slow)).verdict).toBe('pending');
-    expect((await runChecks(healthyAt(...earlier, 3610), slow)).message).toContain('All checks passed for 3600 s.');
   });
 
   test('never after a single check', async () => {
@@ -70,7 +56,7 @@ describe('recovered', () => {
 
   test('with more replicas than before', async () => {
     const more = shop({ replicas: 3, pods: ['a', 'b', 'c'].map((name) => pod(`cart-new-${name}`)) });
-    expect((await runChecks(stayingAt(more, 10, 70))).verdict).toBe('recovered');
+    expect((await runChecks(stayingAt(more, 10, 70))).verdict).toBe('looks_healthy');
   });
 
   test('on the latest of several revisions whose templates look the same', async () => {
@@ -87,11 +73,11 @@ describe('recovered', () => {
       spec: { template: template('cart:2') },
     };
     const state = shop({ extra: [latest], pods: [pod('a', { owner }), pod('b', { owner })] });
-    expect((await runChecks(stayingAt(state, 10, 70))).verdict).toBe('recovered');
+    expect((await runChecks(stayingAt(state, 10, 70))).verdict).toBe('looks_healthy');
   });
 });
 
-/** Each case fails one check and must never count as recovered. */
+/** Each case fails one check and must never count as healthy. */
 const unhealthyCases: [what: string, shop: Partial<Shop>, message: RegExp][] = [
   [
     'scaled to zero',
@@ -152,34 +138,35 @@ const withSecondService: Partial<Shop> = {
   ],
 };
 
-describe('not recovered', () => {
+describe('does not look healthy', () => {
   test.each(unhealthyCases)('%s', async (_, changed, message) => {
     const steps = stayingAt(shop(changed), 10, 70, 130, 599);
     const verification = await runChecks(steps);
     expect(verification.verdict).toBe('pending');
     expect(verification.message).toMatch(message);
     const late = await runChecks([...steps, { at: 1600, shop: shop(changed) }]);
-    expect(late.verdict).toBe('inconclusive');
+    // The fix may not be why another workload fails.
+    expect(late.verdict).toBe(changed.webReady === undefined ? 'still_failing' : 'unverified');
     expect(late.message).toMatch(message);
   });
 
   test.each(unhealthyCases)('the window restarts after one failed check: %s', async (_, changed) => {
     const steps = [...healthyAt(10, 40), { at: 50, shop: shop(changed) }, ...healthyAt(60, 119.9)];
     expect((await runChecks(steps)).verdict).toBe('pending');
-    expect((await runChecks([...steps, { at: 120 }])).verdict).toBe('recovered');
+    expect((await runChecks([...steps, { at: 120 }])).verdict).toBe('looks_healthy');
   });
 
   test('the workload was deleted', async () => {
     expect(await runChecks([{ at: 10, shop: shop({ kind: 'StatefulSet' }) }])).toMatchObject({
       verdict: 'pending',
-      message: 'Not recovered yet: Deployment cart no longer exists.',
+      message: 'No verdict yet: Deployment cart no longer exists.',
     });
   });
 
   test('the total number of endpoints is below the baseline', async () => {
     const before = { ...withSecondService, ready: 2, pods: [pod('cart-new-a')] };
     expect((await runChecks(healthyAt(10, 70), { before })).message).toContain('2 endpoints are ready, down from 4');
-    expect((await runChecks(stayingAt(shop(withSecondService), 10, 70), { before })).verdict).toBe('recovered');
+    expect((await runChecks(stayingAt(shop(withSecondService), 10, 70), { before })).verdict).toBe('looks_healthy');
   });
 });
 
@@ -220,7 +207,7 @@ describe('fewer replicas than before', () => {
     pods: ['a', 'b', 'c', 'd'].map((item) => pod(`cart-old-${item}`)),
   };
   test.each<[string, KubeObject[], string]>([
-    ['passes if the autoscaler scaled down', [autoscaler(2)], 'recovered'],
+    ['passes if the autoscaler scaled down', [autoscaler(2)], 'looks_healthy'],
     ['fails if the autoscaler needs more replicas', [autoscaler(4)], 'pending'],
     ['fails if the autoscaler is inactive', [autoscaler(2, { active: 'False' })], 'pending'],
     ['fails if the autoscaler targets another workload', [autoscaler(2, { name: 'web' })], 'pending'],
@@ -233,7 +220,7 @@ describe('fewer replicas than before', () => {
     const now = shop({ extra: [autoscaler(2)] });
     const before = { ...scaledUp, ...withSecondService, ready: 4 };
     expect((await runChecks([{ at: 10, shop: now }], { before })).message).toBe(
-      'Not recovered yet: Deployment cart: 2 endpoints are ready, down from 3.',
+      'No verdict yet: Deployment cart: 2 endpoints are ready, down from 3.',
     );
   });
 });
@@ -271,12 +258,12 @@ describe('another workload in the namespace', () => {
   test.each(cases)('%s', async (_, extra, webReady, message) => {
     const now = shop({ extra, webReady });
     const verification = await runChecks(stayingAt(now, 10, 70));
-    expect(verification.verdict).toBe(message === undefined ? 'recovered' : 'pending');
+    expect(verification.verdict).toBe(message === undefined ? 'looks_healthy' : 'pending');
     if (message !== undefined) expect(verification.message).toMatch(message);
   });
 
   test.each<[string, KubeObject, string]>([
-    ['StatefulSet', web('StatefulSet', 1), 'recovered'],
+    ['StatefulSet', web('StatefulSet', 1), 'looks_healthy'],
     ['StatefulSet', web('StatefulSet', 2), 'pending'],
     // DaemonSets are not collected in this fixture, so the baseline count applies.
     ['DaemonSet', web('DaemonSet', undefined, { desiredNumberScheduled: 1 }), 'pending'],
@@ -296,8 +283,8 @@ describe('another workload in the namespace', () => {
 
   test.each([
     ['a long-running bare pod', 'Always', undefined, 'pending'],
-    ['a run-to-completion bare pod', 'Never', undefined, 'recovered'],
-    ['a workflow pod', 'OnFailure', 'Workflow', 'recovered'],
+    ['a run-to-completion bare pod', 'Never', undefined, 'looks_healthy'],
+    ['a workflow pod', 'OnFailure', 'Workflow', 'looks_healthy'],
   ])('was %s that has terminated', async (_, restartPolicy, kind, verdict) => {
     const created = pod('import-42', { labels: { app: 'import' } });
     const extra: KubeObject = { ...created, spec: { ...(created.spec as object), restartPolicy } };
@@ -307,7 +294,7 @@ describe('another workload in the namespace', () => {
   });
 
   test.each([
-    ['after execution', 5, 'recovered'],
+    ['after execution', 5, 'looks_healthy'],
     ['before execution', -5, 'pending'],
   ])('was deployed %s', async (_, created, verdict) => {
     const set: KubeObject = {
@@ -330,13 +317,13 @@ describe('another workload in the namespace', () => {
     const until = stayingAt(degraded, 10, 100, 300, 599);
     expect((await runChecks(until)).verdict).toBe('pending');
     expect(await runChecks([...until, { at: 970, shop: degraded }])).toMatchObject({
-      verdict: 'inconclusive',
-      message: 'Applied, not verified: Deployment/web is degraded: 0 ready pods, down from 2.',
+      verdict: 'unverified',
+      message: 'Not verified: Deployment/web is degraded: 0 ready pods, down from 2.',
     });
   });
   test('is reported after the target if both are unhealthy', async () => {
     const both = await runChecks(stayingAt(shop({ webReady: 0, ready: 0 }), 10, 610));
-    expect(both.message).toMatch(/^Applied, not verified: Deployment cart: Service cart has 0 .*web is degraded/);
+    expect(both.message).toMatch(/^Not verified: .* Deployment cart: Service cart has 0 .*web is degraded/);
   });
   test('is summarized if several are degraded', async () => {
     const solo = (ready: boolean) =>
@@ -394,12 +381,12 @@ describe('evidence gaps prevent recovery', () => {
     const verification = await runChecks([{ at: 10 }, { at: 40, shop: unreadable }]);
     expect(verification).toMatchObject({
       verdict: 'pending',
-      message: expect.stringMatching(/^Not recovered yet: .*forbidden/),
+      message: expect.stringMatching(/^No verdict yet: .*forbidden/),
     });
     expect((await runChecks([...healthyAt(10), { at: 40, shop: unreadable }, ...healthyAt(70)])).verdict).toBe(
       'pending',
     );
-    expect((await runChecks(stayingAt(unreadable, 10, 600))).verdict).toBe('inconclusive');
+    expect((await runChecks(stayingAt(unreadable, 10, 600))).verdict).toBe('unverified');
   });
   test('a pod cannot be parsed', async () => {
     const extra = [
@@ -440,9 +427,9 @@ describe('false recoveries seen on real clusters', () => {
     const rolledBack = shop({ kind: 'StatefulSet', pods: [statefulSetPod(0, 'r2'), statefulSetPod(1, 'r1')] });
     expect(await runChecks(stayingAt(rolledBack, 10, 100), { kind: 'StatefulSet' })).toMatchObject({
       verdict: 'pending',
-      message: 'Not recovered yet: StatefulSet cart: the new revision has 1 pods, expected 2.',
+      message: 'No verdict yet: StatefulSet cart: the new revision has 1 pods, expected 2.',
     });
-    expect((await runChecks(healthyAt(10, 70), { kind: 'StatefulSet' })).verdict).toBe('recovered');
+    expect((await runChecks(healthyAt(10, 70), { kind: 'StatefulSet' })).verdict).toBe('looks_healthy');
   });
   test('the workload was admitted but its pods were rejected', async () => {
     const refused = shop({
@@ -525,15 +512,11 @@ describe('early failure on recurrence', () => {
 
 describe('the deadline', () => {
   const bad = shop({ ready: 0 });
-  test('leaves time for a long window to start again', async () => {
-    const interrupted = [{ at: 10 }, { at: 390, shop: bad }, ...healthyAt(400, 700, 800)];
-    expect((await runChecks(interrupted, { gap: 200 })).verdict).toBe('recovered');
-  });
   test('lets a stable period complete', async () => {
-    expect((await runChecks([{ at: 10, shop: bad }, ...healthyAt(609, 620, 669)])).verdict).toBe('recovered');
-    expect(
-      (await runChecks([...stayingAt(shop({ webReady: 0 }), 10, 950), ...healthyAt(960, 980, 1020)])).verdict,
-    ).toBe('recovered');
+    expect((await runChecks([{ at: 10, shop: bad }, ...healthyAt(609, 620, 669)])).verdict).toBe('looks_healthy');
+    expect((await runChecks([...stayingAt(shop({ webReady: 0 }), 10, 590), ...healthyAt(600, 620, 660)])).verdict).toBe(
+      'looks_healthy',
+    );
   });
   test.each([200, 900])('follows a rollout that replaces one pod every %d seconds', async (minReadySeconds) => {
     const checks = Array.from({ length: 45 }, (_, index) => {
@@ -551,9 +534,9 @@ describe('the deadline', () => {
         shop: shop({ replicas: 4, spec: { minReadySeconds }, status, pods }),
       };
     });
-    expect((await runChecks(checks)).verdict).toBe('recovered');
+    expect((await runChecks(checks)).verdict).toBe('looks_healthy');
     const stalled = checks.map((check) => ({ ...check, shop: checks[0]?.shop ?? bad }));
-    expect((await runChecks(stalled)).verdict).toBe('inconclusive');
+    expect((await runChecks(stalled)).verdict).toBe('still_failing');
   });
   test.each([{ waiting: 'ImagePullBackOff' }, { exitCode: 1, restarts: 1 }, { exitCode: 0, restarts: 1 }])(
     'counts a new pod that still cannot start as evidence of failure: %j',
@@ -565,12 +548,12 @@ describe('the deadline', () => {
   );
   test('reports the last failed check', async () => {
     expect((await runChecks(stayingAt(bad, 10, 610))).message).toBe(
-      'Applied, not verified: Deployment cart: Service cart has 0 ready endpoints, expected 2.',
+      'Still failing: the rollout has not ended in time, and Deployment cart: Service cart has 0 ready endpoints, expected 2.',
     );
   });
 });
 
-test('any sequence of checks ends by the deadline and recovers only after a full healthy window', async () => {
+test('any sequence of checks ends by the deadline and looks healthy only after a full healthy window', async () => {
   const kinds = { good: shop(), bad: shop({ webReady: 0 }), unreadable: shop({ forbiddenKinds: ['Pod'] }) };
   const step = fc.record({
     after: fc.integer({ min: 1, max: 40 }),
@@ -586,7 +569,7 @@ test('any sequence of checks ends by the deadline and recovers only after a full
       const verification = await runChecks(sequence);
       const seen = sequence.slice(0, verification.checks);
       const last = seen.at(-1);
-      if (verification.verdict === 'recovered' && last !== undefined) {
+      if (verification.verdict === 'looks_healthy' && last !== undefined) {
         const streak = seen.slice(seen.findLastIndex(({ how }) => how !== 'good') + 1);
         expect(last.at - (streak[0]?.at ?? last.at)).toBeGreaterThanOrEqual(settings.stabilityWindowSeconds);
       }
@@ -604,11 +587,11 @@ test('a neighbor that lost a ready pod between two checks restarts the window', 
   const verify = async (webReady: number) =>
     (await runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady, extra }) }])).verdict;
   // With two other ready pods, the late one is only a scale-up.
-  expect([await verify(1), await verify(2)]).toEqual(['pending', 'recovered']);
+  expect([await verify(1), await verify(2)]).toEqual(['pending', 'looks_healthy']);
 });
 
 test.each([
-  ['was replaced', {}, false, 'recovered'],
+  ['was replaced', {}, false, 'looks_healthy'],
   ['was replaced and has restarted since', { restarts: 1 }, false, 'pending'],
   ['was replaced and may have lost its readiness since', { created: 15 }, false, 'pending'],
   ['was replaced after an eviction', {}, true, 'pending'],
@@ -640,7 +623,7 @@ describe('pods that fail after the fix', () => {
   const before = crashedAt(-5);
 
   test.each([
-    ['stays if they fail as before', before, { verdict: 'no_effect', update: { outcome: 'kept' } }],
+    ['stays if they fail as before', before, { verdict: 'still_failing', update: { outcome: 'kept' } }],
     ['is rolled back if they were healthy', {}, { verdict: 'worse', next: 'roll_back' }],
   ])('a restored state %s', async (_, state, expected) => {
     const result = await runToVerdict(crashedAt, { before: state, plan: { isRestore: true } });
@@ -654,6 +637,6 @@ describe('pods that fail after the fix', () => {
     ['start slowly', (seconds) => (seconds < 70 ? starting : {}), 'fixed'],
     ['go on crashing for a minute', (seconds) => (seconds < 70 ? crashedAt(seconds) : {}), 'unrelated'],
   ])('the credit for a recovery in which they %s', async (_, getState, recovery) => {
-    expect(await runToVerdict(getState, { before })).toMatchObject({ update: { outcome: 'recovered', recovery } });
+    expect(await runToVerdict(getState, { before })).toMatchObject({ update: { outcome: 'looks_healthy', recovery } });
   });
 });
