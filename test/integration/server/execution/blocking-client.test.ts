@@ -142,7 +142,7 @@ test.each<[string, Outage]>([
 
 test('an eviction that does not end the errors is no recovery', async () => {
   const server = await startOutage({ holder: 'psql', persists: true });
-  expect((await server.approve()).reason).toContain('Not recovered');
+  expect((await server.approve()).reason).toContain('Still failing');
 });
 
 test('a pod that has ended before the approval is not evicted', async () => {
@@ -164,7 +164,7 @@ test('a Deployment that holds the lock is scaled to zero on request', async () =
 test('scaling the workload of the alert to zero is no recovery, although the alert resolves', async () => {
   const step = buildStep('workload.scale', 'Deployment/checkout', { replicas: 0 });
   const server = await startOutage({ holder: 'checkout', step, blamed: 'report' });
-  expect((await server.approve()).reason).toMatch(/not verified: .*checkout: the workload is scaled to zero/);
+  expect((await server.approve()).reason).toMatch(/Still failing: .*checkout: the workload is scaled to zero/);
 });
 
 test.each(['checkout', 'unknown'])('nothing is stopped if the holder is %s', async (holder) => {

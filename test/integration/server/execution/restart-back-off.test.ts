@@ -112,7 +112,7 @@ test('a fix is not judged before the container has started with it', async () =>
   const { server, startsAt, finish } = await expandVolume(300);
   const { incident, episodes } = await finish();
   const verdicts = (await server.log(incident.id)).filter(({ event }) => event === 'verification_completed');
-  expect(verdicts, incident.reason).toMatchObject([{ detail: { verdict: 'recovered' } }]);
+  expect(verdicts, incident.reason).toMatchObject([{ detail: { verdict: 'looks_healthy' } }]);
   expect(verdicts.filter(({ at }) => at < startsAt)).toEqual([]);
   expect(episodes).toMatchObject([{ strategy: 'pvc.expand', outcome: 'mitigated' }]);
 });
@@ -121,8 +121,8 @@ test('a fix that takes effect only with a second plan shares the credit, once', 
   const { server, finish, replacePod } = await expandVolume(86_400);
   expect((await finish()).episodes).toMatchObject([{ outcome: 'unknown' }]);
   const { incident, overview, remediations, episodes = [] } = await replacePod();
-  expect(incident.status, incident.reason).toBe('recovered');
-  expect(remediations).toMatchObject([{ outcome: 'recovered' }, { outcome: 'recovered' }]);
+  expect(incident.status, incident.reason).toBe('looks_healthy');
+  expect(remediations).toMatchObject([{ outcome: 'looks_healthy' }, { outcome: 'looks_healthy' }]);
   expect(overview.done[0]).toContain('together with a later fix');
   server.advance(600);
   await server.drain();
@@ -138,9 +138,9 @@ test('a late recovery is reported for both fixes, and counted for neither', asyn
   const { server, finish, replacePod } = await expandVolume(86_400, { unreadableSeconds: 200 });
   await finish();
   expect((await replacePod()).remediations).toMatchObject([{ outcome: 'unverified' }, { outcome: 'unverified' }]);
-  await server.until('the recovery', async () => (await server.incident()).status === 'recovered' || undefined);
+  await server.until('the recovery', async () => (await server.incident()).status === 'looks_healthy' || undefined);
   const { remediations, episodes = [] } = await finish();
-  expect(remediations).toMatchObject([{ outcome: 'recovered' }, { outcome: 'recovered' }]);
+  expect(remediations).toMatchObject([{ outcome: 'looks_healthy' }, { outcome: 'looks_healthy' }]);
   expect(episodes.filter(({ outcome }) => outcome !== 'unknown')).toEqual([]);
 });
 
@@ -148,6 +148,6 @@ test('a fix with which the container crashed again gets no credit', async () => 
   const { finish, replacePod } = await expandVolume(200, { crashesAgain: true });
   await finish();
   const { incident, episodes = [] } = await replacePod();
-  expect(incident.status, incident.reason).toBe('recovered');
+  expect(incident.status, incident.reason).toBe('looks_healthy');
   expect(episodes[0]).toMatchObject({ strategy: 'pvc.expand', outcome: 'failure' });
 });

@@ -18,7 +18,7 @@ import { findEndedIncident, findPendingApproval } from '../../../support/server/
 type Phase = 'earlier' | 'opening' | 'before' | 'after';
 interface Surroundings {
   /** The lines that a workload logs every ten seconds. */
-  logs?: Record<string, Partial<Record<Phase, string[] | 'forbidden' | 'timeout' | 'flood'>>>;
+  logs?: Record<string, Partial<Record<Phase, string[] | 'forbidden' | 'timeout'>>>;
   /** Further series. `seconds` counts from the approval, and is 0 before it. */
   metrics?: (seconds: number, now: number) => MetricSeries[];
   /** The share of requests to `web` that fail at a time, as a source counts them. Seconds count from the approval. */
@@ -52,7 +52,6 @@ async function applyFix(surroundings: Surroundings) {
       const lines = phases[!untilSeconds ? getPhase() : untilSeconds > waitSeconds + 900 ? 'earlier' : 'opening'] ?? [];
       if (lines === 'forbidden') throw new MendgateError('Forbidden', 'denied', 'Allow pods/log.');
       if (lines === 'timeout') throw new MendgateError('Unavailable', 'timed out', 'Try again.');
-      if (lines === 'flood') return `${server.now().replace('Z', '000000Z')} ${chatter}\n`.repeat(query.lines);
       return `${lines.join('\n')}\n`.repeat(Math.ceil((sinceSeconds - (untilSeconds ?? 0)) / 10));
     },
     signals: {
@@ -104,13 +103,10 @@ async function applyFix(surroundings: Surroundings) {
   approvedAt = getNow();
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   await server.until('the change', async () => server.appliedCount() || undefined);
-  const resolve = async () => {
-    for (const alert of alerts) await server.deliver(resolvePayload(alert, server.now()));
-  };
-  if (resolves) await resolve();
+  for (const alert of resolves ? alerts : []) await server.deliver(resolvePayload(alert, server.now()));
   const findVerdict = async () =>
     (await server.log(request.incident)).find(({ event }) => event === 'verification_completed')?.detail;
-  return { server, resolve, result: await server.until('a verdict', findVerdict) };
+  return { server, result: await server.until('a verdict', findVerdict) };
 }
 
 const nginx = (status: number, path = '/cart') =>
@@ -119,62 +115,69 @@ const json = (status: number) => JSON.stringify({ level: 'info', method: 'POST',
 const refused = 'ERROR dial tcp 10.96.0.12:80: connect: connection refused';
 const ledger = 'level=error msg="ledger is out of balance" order=81723';
 const chatter = 'INFO handled a message';
+const series = (name: string, now: number, values: number[], labels: object): MetricSeries => ({
+  name,
+  labels: { namespace: 'shop', ...labels },
+  values: values.map((value, index) => [now - 120 * (values.length - 1 - index), value]),
+});
+const successRate = (now: number, latest: number) =>
+  series('request_success_percent', now, [...Array(20).fill(100), 40, 40, 40, 40, latest], { service: 'web' });
 
-describe('recovered', () => {
-  test.each<[string, Surroundings]>([
-    ['requests at the caller succeed again', { logs: { web: { before: [nginx(502)], after: [nginx(200)] } } }],
-    ['a caller rejects requests, as it did before', { logs: { web: { before: [nginx(404)], after: [nginx(404)] } } }],
-    ['the error at the caller stops', { logs: { web: { before: [refused], after: [] } } }],
-    [
-      'an error continues that is older than the incident',
-      { logs: { web: { earlier: [ledger], before: [ledger, refused], after: [ledger] } } },
-    ],
-    [
-      'an error of unknown age continues, and the alert on requests has resolved',
-      { logs: { web: { before: [ledger], after: [ledger] } }, hasRequestAlert: true },
-    ],
-    [
-      'a workload that does not call the target keeps failing',
-      { logs: { search: { before: [nginx(500)], after: [nginx(500)] } } },
-    ],
-    [
-      'an error from when the incident opened stays away',
-      { logs: { web: { opening: [ledger], after: [chatter] } }, waitSeconds: 1200 },
-    ],
-    [
-      'an error from before the incident comes and goes',
-      { logs: { web: { earlier: [ledger], opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
-    ],
-    ['a failing external check passes', { check: { before: false, after: true }, hasRequestAlert: true }],
-  ])('in one window if %s', async (_, surroundings) => {
-    const { result } = await applyFix(surroundings);
-    expect(result).toMatchObject({
-      verdict: 'recovered',
-      message: expect.stringMatching(/^All checks passed for 60 s\./),
-    });
-  });
+test.each<[string, Surroundings]>([
+  ['requests at the caller succeed again', {}],
+  [
+    'a workload that does not call the target keeps failing',
+    { logs: { search: { before: [nginx(500)], after: [nginx(500)] } } },
+  ],
+  ['a failing external check passes', { check: { before: false, after: true }, hasRequestAlert: true }],
+  ['the ready pods log only errors, but serve their caller', { logs: { cart: { after: [ledger] } } }],
+])('a fix is recovered in one window if %s', async (_, surroundings) => {
+  const { result } = await applyFix(surroundings);
+  expect(result).toMatchObject({ verdict: 'recovered', message: expect.stringContaining('requests in 1 min') });
 });
 
-describe('not recovered', () => {
-  test.each<[string, Surroundings]>([
-    ['only the log shows', { logs: { cart: { after: [json(500), nginx(200, '/healthz')] } } }],
-    ['is a new finding', { logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true }],
-  ])(
-    'and asks before it brings back the crashes, if ready pods fail every request, which %s',
-    async (_, surroundings) => {
-      const { server, result } = await applyFix(surroundings);
-      expect(result).toMatchObject({ verdict: 'no_effect', message: expect.stringContaining('shop/cart failed') });
-      const question = await server.until('the question', () => findPendingApproval(server));
-      expect([question.confirmation?.approved.label, server.appliedCount()]).toEqual(['Roll back', 1]);
-      await server.decide(question, { as: 'ada', body: { verdict: 'approved', planHash: question.planHash } });
-      await server.until('the rollback', async () => server.appliedCount() === 2 || undefined);
-      expect(await server.until('the next plan', () => findPendingApproval(server))).toMatchObject({
-        kind: 'plan_approval',
-      });
-    },
-  );
+test.each<[string, Surroundings]>([
+  ['a caller rejects requests, as it did before', { logs: { web: { before: [nginx(404)], after: [nginx(404)] } } }],
+  ['the error at the caller stops', { logs: { web: { before: [refused], after: [] } } }],
+  [
+    'an error continues that is older than the incident',
+    { logs: { web: { earlier: [ledger], before: [ledger, refused], after: [ledger] } } },
+  ],
+  [
+    'an error from when the incident opened stays away',
+    { logs: { web: { earlier: [chatter], opening: [ledger], after: [chatter] } }, waitSeconds: 1200 },
+  ],
+  [
+    'an error from before the incident comes and goes',
+    { logs: { web: { earlier: [ledger], opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
+  ],
+])('a fix only looks healthy if no request has failed, and %s', async (_, surroundings) => {
+  expect((await applyFix(surroundings)).result).toMatchObject({ verdict: 'looks_healthy' });
+});
 
+test.each<[string, Surroundings, RegExp]>([
+  ['requests begin to fail at the caller', { logs: { web: { before: [nginx(200)], after: [nginx(502)] } } }, /100 %/],
+  [
+    'a fifth of the counted requests begin to fail, and the success rate lags',
+    {
+      metrics: (_, now) => [series('request_success_percent', now, Array(25).fill(100), { service: 'web' })],
+      failedShare: (seconds) => (seconds > 5 ? 0.2 : 0),
+    },
+    /20 % of the counted requests to Deployment shop\/web fail/,
+  ],
+])('a fix is worse if %s', async (_, surroundings, message) => {
+  const { result } = await applyFix(surroundings);
+  expect(result).toMatchObject({ verdict: 'worse', message: expect.stringMatching(message) });
+});
+
+describe('still failing', () => {
   test.each<[string, Surroundings, RegExp]>([
+    [
+      'ready pods fail every request',
+      { logs: { cart: { after: [json(500), nginx(200, '/healthz')] } } },
+      /cart failed/,
+    ],
+    ['that is a new finding', { logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true }, /cart failed/],
     ['counted requests fail that no metric showed', { failedShare: () => 0.8 }, /80 % of the counted requests/],
     [
       'an external check still fails',
@@ -186,11 +189,28 @@ describe('not recovered', () => {
       { logs: { web: { before: [nginx(502)], after: [nginx(502)] } }, hasRequestAlert: true },
       /requests to Deployment shop\/web failed/,
     ],
-  ])('but better if the crashes have ended, and %s', async (_, surroundings, message) => {
-    expect((await applyFix(surroundings)).result).toMatchObject({
-      verdict: 'better',
-      message: expect.stringMatching(message),
-    });
+    [
+      'fewer requests fail',
+      { logs: { web: { before: [nginx(502)], after: [nginx(502), nginx(200), nginx(200)] } } },
+      /requests to Deployment shop\/web failed/,
+    ],
+    [
+      'an error from when the incident opened was absent at the approval, and returns',
+      {
+        logs: { web: { earlier: [chatter], opening: [ledger], after: [ledger, chatter, chatter] } },
+        waitSeconds: 1200,
+      },
+      /web still logs .*out of balance/,
+    ],
+    ['the success rate stays low', { metrics: (_, now) => [successRate(now, 70)] }, /web has success rate 70/],
+    [
+      'memory keeps growing',
+      { metrics: (seconds, now) => [series('memory_bytes', now, [30e6 + seconds * 1e5], { workload: 'cart' })] },
+      /memory of Deployment shop\/cart is still growing/,
+    ],
+  ])('although the crashes have ended, if %s', async (_, surroundings, message) => {
+    const { result } = await applyFix(surroundings);
+    expect(result).toMatchObject({ verdict: 'still_failing', message: expect.stringMatching(message) });
   });
 
   test.each<[string, Surroundings['logs']]>([
@@ -200,7 +220,7 @@ describe('not recovered', () => {
       { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } },
     ],
     ['a new error continues', { web: { earlier: [chatter], before: [ledger], after: [ledger] } }],
-  ])('but kept without credit if it ended its own finding, and %s at the caller', async (_, logs = {}) => {
+  ])('and kept without credit if it ended its own finding, and %s at the caller', async (_, logs = {}) => {
     const { server } = await applyFix({ logs });
     const incident = await server.until('the handover', () => findEndedIncident(server));
     // The alerts have resolved, which alone would close the incident.
@@ -213,14 +233,6 @@ describe('not recovered', () => {
   });
 });
 
-const series = (name: string, now: number, values: number[], labels: object): MetricSeries => ({
-  name,
-  labels: { namespace: 'shop', ...labels },
-  values: values.map((value, index) => [now - 120 * (values.length - 1 - index), value]),
-});
-const successRate = (now: number, latest: number) =>
-  series('request_success_percent', now, [...Array(20).fill(100), 40, 40, 40, 40, latest], { service: 'web' });
-
 describe('counted requests overrule a success rate that lags', () => {
   const metrics: Surroundings['metrics'] = (_, now) => [successRate(now, 40)];
 
@@ -230,7 +242,7 @@ describe('counted requests overrule a success rate that lags', () => {
       'fail as before',
       () => 0.6,
       false,
-      { verdict: 'better', message: expect.stringContaining('60 % of the counted') },
+      { verdict: 'still_failing', message: expect.stringContaining('60 % of the counted') },
     ],
   ])('if they %s', async (_, failedShare, hasRequestAlert, verdict) => {
     expect((await applyFix({ metrics, failedShare, hasRequestAlert, resolves: hasRequestAlert })).result).toMatchObject(
@@ -247,7 +259,7 @@ test('a success rate that lags at the fixed workload does not restart the stabil
   const { result } = await applyFix({ metrics, failedShare, counted: 'cart', hasRequestAlert: true });
   expect(result).toMatchObject({
     verdict: 'recovered',
-    message: expect.stringMatching(/^All checks passed for 60 s\./),
+    message: expect.stringContaining('requests in 1 min'),
   });
 });
 
@@ -296,7 +308,7 @@ test('errors that a client logged before the fix do not keep their finding alive
   fixedAt = server.now();
   const incident = await server.until('the end', () => findEndedIncident(server));
   expect(incident).toMatchObject({
-    status: 'recovered',
+    status: 'looks_healthy',
     diagnosis: { findings: [{ cause: { id: 'database.read-only' } }] },
   });
   expect(secondsBetween(fixedAt, server.now())).toBeLessThan(100);
@@ -314,17 +326,12 @@ test('the watch reopens a recovered incident if its requests fail again without 
   expect(await server.incident()).toMatchObject({ investigation: { number: 2 } });
 });
 
-describe('applied, not verified', () => {
+describe('not verified', () => {
   test.each<[string, Surroundings, RegExp]>([
-    [
-      'requests begin to fail at the caller',
-      { logs: { web: { before: [nginx(200)], after: [nginx(502)] } } },
-      /shop\/web failed, although the health of Deployment shop\/cart got better/,
-    ],
     [
       'the caller gets no traffic',
       { logs: { web: { before: [nginx(502)], after: [nginx(200, '/healthz')] } } },
-      /web has logged too few requests/,
+      /web no longer logs the requests/,
     ],
     [
       'the logs of the caller cannot be read',
@@ -337,72 +344,49 @@ describe('applied, not verified', () => {
       /logs of Deployment shop\/web cannot be read/,
     ],
     [
-      'only the last moment of a busy log can be read',
-      { logs: { web: { before: [refused], after: 'flood' } } },
-      /web logs too much to tell/,
-    ],
-    [
       'the last sample of the success rate is late',
       { metrics: (seconds, now) => [seconds > 0 ? successRate(now - seconds, 100) : successRate(now, 40)] },
-      /no measurement of the success rate of Deployment shop\/web/,
-    ],
-    [
-      'a fifth of the counted requests begin to fail, and the success rate lags',
-      {
-        metrics: (_, now) => [series('request_success_percent', now, Array(25).fill(100), { service: 'web' })],
-        failedShare: (seconds) => (seconds > 5 ? 0.2 : 0),
-      },
-      /20 % of the counted requests to Deployment shop\/web fail/,
-    ],
-    [
-      'fewer requests fail',
-      { logs: { web: { before: [nginx(502)], after: [nginx(502), nginx(200), nginx(200)] } } },
-      /requests to Deployment shop\/web failed/,
+      /success rate of Deployment shop\/web has no recent sample/,
     ],
     [
       'the caller rejects the requests that it failed before',
       { logs: { web: { before: [nginx(502)], after: [nginx(404)] } }, hasRequestAlert: true },
-      /only 0 of the last \d+ requests to Deployment shop\/web succeeded/,
+      /shop\/web answered all of its last \d+ requests with the status 404/,
     ],
-    ['the ready pods reject every request', { logs: { cart: { after: [json(401)] } } }, /only 0 of the last/],
-    [
-      'an error from when the incident opened was absent at the approval, and returns',
-      { logs: { web: { opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
-      /web still logs .*out of balance/,
-    ],
+    ['the ready pods reject every request', { logs: { cart: { after: [json(401)] } } }, /cart answered all .* 401/],
     [
       'a failing external check disappears',
       { check: { before: false }, hasRequestAlert: true },
       /checks of Service shop\/cart are no longer reported/,
     ],
-    ['the ready pods log only errors', { logs: { cart: { after: [ledger] } } }, /cart keeps logging/],
-    ['the success rate stays low', { metrics: (_, now) => [successRate(now, 70)] }, /web has success rate 70/],
     [
       'the success rate disappears',
       { metrics: (seconds, now) => (seconds > 0 ? [] : [successRate(now, 40)]) },
       /success rate of Deployment shop\/web is no longer reported/,
     ],
-    [
-      'memory keeps growing',
-      { metrics: (seconds, now) => [series('memory_bytes', now, [30e6 + seconds * 1e5], { workload: 'cart' })] },
-      /memory of Deployment shop\/cart is still growing/,
-    ],
   ])('if %s, and the change stays', async (_, surroundings, message) => {
     const { server, result } = await applyFix(surroundings);
-    expect(result).toMatchObject({ verdict: 'inconclusive', message: expect.stringMatching(message) });
+    expect(result).toMatchObject({ verdict: 'unverified', message: expect.stringMatching(message) });
     // The alerts have resolved, which alone would close the incident.
     expect(await server.incident()).toMatchObject({ status: 'escalated', reason: expect.stringMatching(message) });
     expect(server.appliedCount()).toBe(1);
   });
 
-  test('becomes "Recovered" when the alert resolves, and is not learned as a success', async () => {
-    const { server, resolve } = await applyFix({ resolves: false });
-    expect(server.mailbox.at(-1)?.text).toMatch(/Applied, not verified: the alert .* is still firing/);
-    await resolve();
+  /** Applies a fix whose effect cannot be read until `restoreLogs` is called. */
+  async function applyUnreadableFix() {
+    const web: NonNullable<Surroundings['logs']>[string] = { before: [nginx(502)], after: 'timeout' };
+    const restoreLogs = () => Object.assign(web, { after: Array(5).fill(nginx(200)) });
+    return { ...(await applyFix({ logs: { web } })), restoreLogs };
+  }
+
+  test('becomes "Recovered" when the source is back, and is not learned as a success', async () => {
+    const { server, restoreLogs } = await applyUnreadableFix();
+    expect(server.mailbox.at(-1)?.text).toMatch(/Not verified: the logs of .* cannot be read/);
+    restoreLogs();
     const incident = await server.until('the correction', async () =>
       (await server.incidents()).find(({ status }) => status !== 'escalated'),
     );
-    expect(incident).toMatchObject({ status: 'recovered', reason: expect.stringContaining('All checks passed') });
+    expect(incident).toMatchObject({ status: 'recovered', reason: expect.stringContaining('no unusual failures') });
     expect(server.mailbox.at(-1)?.subject).toMatch(/recovered/i);
     const outcomes = (await server.log(incident.id)).filter(({ event }) => event === 'outcome_observed');
     expect(outcomes.map(({ detail }) => detail.outcome)).toEqual(['unknown']);
@@ -410,10 +394,10 @@ describe('applied, not verified', () => {
   });
 
   test('stays closed if a user closes the incident', async () => {
-    const { server, resolve } = await applyFix({ resolves: false });
+    const { server, restoreLogs } = await applyUnreadableFix();
     const { id } = await server.incident();
     await server.send('POST', `/api/v1/incidents/${id}/commands`, { as: 'bob', body: { command: 'close' } });
-    await resolve();
+    restoreLogs();
     server.advance(600);
     await server.drain();
     expect(await server.incident()).toMatchObject({ status: 'closed' });
@@ -421,27 +405,21 @@ describe('applied, not verified', () => {
 });
 
 describe('a runbook without checks', () => {
-  async function start(name: string, step: object, match?: object) {
+  async function start(name: string, step: object) {
     const server = await startRunbookServer();
     const steps = [{ name: 'Fix', target: { kind: 'Deployment', namespace: 'shop', name }, ...step }];
-    await server.activate(JSON.stringify({ name: 'fix', title: 'Fix', match, steps }));
+    await server.activate(JSON.stringify({ name: 'fix', title: 'Fix', steps }));
     return server;
   }
   const restart = { uses: 'workload.restart' };
   const grow = { uses: 'workload.set-resources', with: { container: 'app', memoryLimit: '256Mi' } };
 
   test.each([
-    ['unverified', 'was healthy before', 'search', restart],
+    ['looks_healthy', 'was healthy before', 'search', restart],
     ['recovered', 'was failing before', 'cart', grow],
   ])('that a user starts is %s if its workload %s', async (outcome, _, name, step) => {
     const server = await start(name, step);
     await server.call('POST', 'executions', { runbook: 'fix', cluster: 'demo' });
     await server.finish(outcome);
-  });
-
-  test('is not verified by an alert that still fires, even if nothing waits for alerts', async () => {
-    const server = await start('search', restart, { alerts: ['Stalled'] });
-    await server.alert('Stalled', { namespace: 'shop', deployment: 'search' });
-    await server.finish('unverified');
   });
 });

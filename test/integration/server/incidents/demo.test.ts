@@ -162,20 +162,20 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
   const response = await server.send('POST', `/api/v1/proposals/incidents/${first.incident}`, { as: 'ada', body });
   expect(response.status).toBe(202);
   server.advance(1);
-  await server.until('the recovery', async () => {
+  await server.until('the end', async () => {
     const next = await findPendingApproval(server);
     if (next) await server.decide(next, { as: 'ada', body: { verdict: 'approved', planHash: next.planHash } });
     await server.monitor.evaluate();
-    return (await server.incidents()).find(({ status }) => status === 'recovered');
+    return (await server.incidents()).find(({ status }) => isSettled(status));
   });
   await server.drain();
 
   const details = IncidentDetails.parse(await read(`incidents/${first.incident}`));
   expect(getStatusName(details.incident)).toBe('mitigated');
   expect(await read('incidents?status=mitigated')).toMatchObject({
-    items: [{ status: 'recovered', isMitigated: true }],
+    items: [{ status: 'looks_healthy', isMitigated: true }],
   });
-  expect(await read('incidents?status=recovered')).toMatchObject({ items: [] });
+  expect(await read('incidents?status=looks_healthy')).toMatchObject({ items: [] });
   expect(formatIncident(details, 'mendgate')).not.toMatch(/recovered:|manifests/);
   expect(formatWholeIncident(details, 'mendgate').match(/^ +Evidence /gm)).toHaveLength(1);
   expect(details.overview.next.text).toContain('ConfigMap checkout-config stays in place');

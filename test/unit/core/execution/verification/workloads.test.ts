@@ -332,7 +332,7 @@ describe('another workload in the namespace', () => {
       );
     const before = { extra: solo(true) };
     const now = shop({ extra: solo(false), webReady: 0 });
-    expect((await runChecks([{ at: 10, shop: now }], { before })).message).toMatch(/; 2 more degraded\.$/);
+    expect((await runChecks([{ at: 10, shop: now }], { before })).message).toMatch(/; 2 more degraded\b/);
   });
 });
 
