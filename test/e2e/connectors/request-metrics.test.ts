@@ -110,10 +110,27 @@ describe('routes', () => {
       play(outage, { '/items': 2, '/checkout': 0.5, '/checkout?do=fail': 0.5 }),
       /^worse: .*other routes/,
     ],
+    [
+      'another route has always failed',
+      (second) => ({ ...play(outage, healthy)(second), '/checkout': 0, '/checkout?do=fail': 0.5 }),
+      /^recovered/,
+    ],
+    ['an outage of more than an hour ends', play(outage, healthy, outage), /^recovered/],
     ['users fail on the path that the kubelet probes', play(outage, outage), /^still_failing/, '/items'],
   ])('the verdict if %s', async ([, traffic, expected, probePath]) => {
     expect(await verify(await serve({ library, traffic }), probePath)).toMatch(expected);
   });
+});
+
+test('a metric without routes confirms nothing once only health checks are answered', async () => {
+  const traffic = play({ '/items?do=fail': 3, '/healthz': 0.3 }, { '/healthz': 0.3 });
+  expect(await verify(await serve({ library: 'express-prom-bundle', traffic }))).toMatch(/^unverified/);
+});
+
+test('new pods may answer slowly at first', async () => {
+  const traffic: Traffic = (second) =>
+    second > 0 && second < 90 ? { '/items?do=slow': 2 } : play(outage, healthy)(second);
+  expect(await verify(await serve({ library: 'flask', traffic }))).toMatch(/^recovered/);
 });
 
 describe('scrapes', () => {

@@ -7,6 +7,8 @@ import { selectBefore, selectSince, sumSeconds, sumTotals } from './timeline.ts'
 export const slotSeconds = 15;
 /** Every service fails a request now and then, so fewer failures than this are no pattern. */
 export const minFailures = 3;
+/** An answer is far slower than usual if it takes this many times as long as nearly all did, and users notice that. */
+export const slow = { factor: 5, quantile: 0.95, minMilliseconds: 1000 };
 
 /** A slot is bad if the usual share of failures explains it less often than this. */
 const badChance = 0.05;

@@ -148,7 +148,7 @@ async function readBefore(
     const counter = { source: counted.source, name: counted.name, baseline, answeredRoutes: [] };
     const timed = failSlowAnswers(slots, baseline.slowSeconds);
     return toIndicators(round, workload, counter, slots, (group) =>
-      measureRequests([], countGroup(timed, group, baseline.failedRoutes, workload.checks), baseline[group]),
+      measureRequests([], countGroup(timed, group, baseline, workload.checks), baseline[group]),
     );
   });
 }
@@ -163,8 +163,7 @@ function measureSince(
 ): Indicator[] {
   const { object, relation, checks, isServing } = workload;
   const { source, name, baseline } = counter;
-  const { failedRoutes } = baseline;
-  const answeredRoutes = failedRoutes
+  const answeredRoutes = baseline.failedRoutes
     .map(([route]) => route)
     .filter((route) => counter.answeredRoutes.includes(route) || slots.some((s) => s.route === route && s.total > 0));
   // A workload without ready pods has nothing to report. Its availability says whether that is bad.
@@ -183,7 +182,7 @@ function measureSince(
     const canFallSilent = relation !== 'control' && group === getGroups(counter)[0];
     const silence = canFallSilent ? describeSilence(formatGroup(workload, counter, group)) : undefined;
     function measure(counted: readonly RouteSlot[]): Measurement[] {
-      const counts = countGroup(counted, group, failedRoutes, checks);
+      const counts = countGroup(counted, group, baseline, checks);
       const telling = group === 'failed' ? dropUntelling(counts, baseline, answeredRoutes, checks) : counts;
       return measureRequests(earlier, telling, { ...baseline[group], silence });
     }

@@ -2,11 +2,11 @@
 import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import type { RequestSlot } from '../../../platform/ports/evidence-sources.ts';
-import { getUsualShare, hasUnusualFailures, minFailures, type RequestCount } from '../slots.ts';
+import { getUsualShare, hasUnusualFailures, minFailures, type RequestCount, slow } from '../slots.ts';
 import type { HealthChecks } from './routes.ts';
 
-/** An answer is far slower than usual if it takes `factor` times as long as nine in ten did, and `minSeconds`. */
-const slowness = { usualPart: 0.9, factor: 4, minSeconds: 0.25, minRequests: 20 };
+/** Fewer requests do not show how long an answer usually takes. */
+const minTimedRequests = 20;
 /** Usual traffic of this many times the health checks does not fall to their level by chance. */
 const usualTrafficFactor = 2;
 /** Limits the size of the stored record. */
@@ -21,6 +21,8 @@ const Usual = z.object({ usualShare: z.number(), usualRate: z.number() });
 export const RouteBaseline = z.object({
   /** The routes that failed, each with its number of failures. */
   failedRoutes: z.array(z.tuple([z.string(), z.number()])),
+  /** These failed long before the incident too, and are not counted. */
+  ignoredRoutes: z.array(z.string()),
   /** From how many seconds on an answer of each route is a failure. */
   slowSeconds: z.array(z.tuple([z.string(), z.number()])),
   failed: Usual,
@@ -61,16 +63,27 @@ export function findBaseline(
       const usualShare = getUsualShare(add(usualByRoute.get(route) ?? []));
       return [route, add(mergeSlots(slots).filter((slot) => hasUnusualFailures(slot, usualShare))).failed];
     })
+    .filter(([, failed]) => failed > 0)
     .sort(([, a], [, b]) => b - a);
+  const isChronic = ([route]: [string, number]) => {
+    const count = add(usualByRoute.get(route) ?? []);
+    return count.failed >= minFailures && getUsualShare(count) === 0;
+  };
+  // If no other route has failed, those that failed all along show an outage that began early.
+  const hasNewFault = failures.some((item) => !isChronic(item) && item[1] >= minFailures);
+  const ignored = hasNewFault ? failures.filter(isChronic).slice(0, maxRoutes) : [];
   // A stray failure on a busy route must not let that route's successes hide the one that really fails.
   const least = Math.min(minFailures, failures[0]?.[1] ?? 0);
-  const failedRoutes = failures.filter(([, failed]) => failed > 0 && failed >= least).slice(0, maxRoutes);
+  const routes = {
+    failedRoutes: failures.filter((item) => item[1] >= least && !ignored.includes(item)).slice(0, maxRoutes),
+    ignoredRoutes: ignored.map(([route]) => route),
+  };
   function getUsual(group: RouteGroup) {
-    const slots = countGroup(timed, group, failedRoutes, checks);
+    const slots = countGroup(timed, group, routes, checks);
     const seconds = sum(slots.map(({ from, to }) => to - from));
     return { usualShare: getUsualShare(add(slots)), usualRate: seconds && add(slots).total / seconds };
   }
-  return { failedRoutes, slowSeconds, failed: getUsual('failed'), others: getUsual('others') };
+  return { ...routes, slowSeconds, failed: getUsual('failed'), others: getUsual('others') };
 }
 
 /** Returns the bound of the histogram from which a route's answers are far slower than in these slots, if it has one. */
@@ -79,10 +92,10 @@ function findSlowSeconds(slots: readonly RouteSlot[]): number[] {
   const bounds = [...new Set(slots.flatMap(({ slowerThan = [] }) => slowerThan.map(([seconds]) => seconds)))];
   bounds.sort((a, b) => a - b);
   const usual = bounds.find(
-    (bound) => sum(slots.map((slot) => countSlower(slot, bound))) <= (1 - slowness.usualPart) * total,
+    (bound) => sum(slots.map((slot) => countSlower(slot, bound))) <= (1 - slow.quantile) * total,
   );
-  if (total < slowness.minRequests || usual === undefined) return [];
-  return bounds.filter((bound) => bound >= Math.max(slowness.minSeconds, slowness.factor * usual)).slice(0, 1);
+  if (total < minTimedRequests || usual === undefined) return [];
+  return bounds.filter((bound) => bound >= Math.max(slow.minMilliseconds / 1000, slow.factor * usual)).slice(0, 1);
 }
 
 const countSlower = ({ slowerThan = [] }: RouteSlot, bound = Infinity): number =>
@@ -92,8 +105,8 @@ const countSlower = ({ slowerThan = [] }: RouteSlot, bound = Infinity): number =
 export function failSlowAnswers(slots: readonly RouteSlot[], slowSeconds: RouteBaseline['slowSeconds']): RouteSlot[] {
   const bounds = new Map(slowSeconds);
   return slots.map((slot) => {
-    const slow = Math.min(slot.total, countSlower(slot, bounds.get(slot.route)));
-    return { ...slot, failed: Math.max(slot.failed, slow) };
+    const slower = Math.min(slot.total, countSlower(slot, bounds.get(slot.route)));
+    return { ...slot, failed: Math.max(slot.failed, slower) };
   });
 }
 
@@ -101,14 +114,15 @@ export function failSlowAnswers(slots: readonly RouteSlot[], slowSeconds: RouteB
 export function countGroup(
   slots: readonly RouteSlot[],
   group: RouteGroup,
-  failedRoutes: RouteBaseline['failedRoutes'],
+  { failedRoutes, ignoredRoutes }: Pick<RouteBaseline, 'failedRoutes' | 'ignoredRoutes'>,
   checks: HealthChecks,
 ): RequestCount[] {
   const failed = new Map(failedRoutes);
   return mergeSlots(
     slots.map((slot) => {
       const { from, to, route } = slot;
-      if (failed.has(route) !== (group === 'failed')) return { from, to, total: 0, failed: 0 };
+      const isInGroup = failed.has(route) === (group === 'failed') && !ignoredRoutes.includes(route);
+      if (!isInGroup) return { from, to, total: 0, failed: 0 };
       // Users may request a probed path too, such as `/`. What the checks cannot explain is theirs.
       const checked = checks.includes(route) ? checks.getMaxCount(to - from) : 0;
       return { from, to, total: Math.max(0, slot.total - checked), failed: Math.max(0, slot.failed - checked) };

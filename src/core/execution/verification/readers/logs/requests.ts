@@ -5,7 +5,7 @@ import { formatCount, truncateText } from '../../../../../contracts/common/text.
 import type { Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { clientClosedStatus } from '../../../../evidence/logs/entries.ts';
 import type { Count } from '../../significance.ts';
-import { getUsualShare, measureRequests, minFailures } from '../../slots.ts';
+import { getUsualShare, measureRequests, minFailures, slow } from '../../slots.ts';
 import { selectBefore, selectSince, sumTotals } from '../../timeline.ts';
 import type { Sample } from '../round.ts';
 import { type Log, type LogEvent, type LoggedRequest, splitLog } from './events.ts';
@@ -39,8 +39,6 @@ export type RequestBaseline = z.infer<typeof RequestBaseline>;
 export type RouteGroup = 'failed' | 'other';
 
 const limits = { routes: 20, depth: 6 };
-/** An answer is far slower than usual if it takes this many times as long as nearly all did, and users notice that. */
-const slow = { factor: 5, quantile: 0.95, minMilliseconds: 1000 };
 /** Some clients always leave early. Without an earlier log, up to this share of them is taken to be usual. */
 const defaultAbandonedShare = 0.05;
 /** Clients cause some 4xx responses. With more than this share, the workload rejects what it should serve. */
