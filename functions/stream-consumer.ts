@@ -1,5 +1,6 @@
 import { createStreamHandler } from '../src/runtime/aws/handlers/stream.ts';
 import { audit, settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { checkJobs } from '../src/runtime/aws/ports/invoke.ts';
 import { channelJobs, knowledgeJobs, llmJobs } from '../src/runtime/aws/ports/messaging.ts';
 import { email, websockets } from '../src/runtime/aws/ports/notifications.ts';
 import { uploads } from '../src/runtime/aws/ports/s3.ts';
@@ -23,6 +24,7 @@ const handleEvent = createStreamHandler({
   uploads,
   knowledgeJobs,
   llmJobs,
+  checkJobs,
   websockets,
 });
 

@@ -76,6 +76,7 @@ const milestones: ReadonlySet<EventName> = new Set([
   'problem_recurred',
   'alert_refired',
   'flapping_detected',
+  'closing_deferred',
   'incident_merged',
   'incident_reopened',
   'incident_escalated',

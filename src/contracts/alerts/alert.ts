@@ -33,6 +33,8 @@ export const CloudWatchAlarm = z.strictObject({
   account: z.string().optional(),
   /** The account of the metrics, which differs for an alarm in a monitoring account. */
   metricAccount: z.string().optional(),
+  /** Set if CloudWatch has reached this state by treating missing datapoints as good ones. */
+  lacksData: z.literal(true).optional(),
   /** Several for metric math, none for a composite alarm. */
   metrics: z.array(
     z.strictObject({

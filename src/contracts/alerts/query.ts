@@ -38,6 +38,8 @@ export const AlertRule = z.strictObject({
   pendingSeconds: z.number().optional(),
   /** Set if the query returns raw samples, which the rule combines over its window. */
   aggregate: z.enum(['avg', 'sum', 'min', 'max']).optional(),
+  /** Set if its metrics are those of a service's work: requests, probes, Jobs or queues. */
+  isWork: z.literal(true).optional(),
   /** Set if the series restate the status of Kubernetes objects, so that they end when an object is fixed or replaced. */
   isObjectStatus: z.literal(true).optional(),
 });

@@ -101,6 +101,7 @@ const outboxPorts = [
   'uploads',
   'knowledgeJobs',
   'llmJobs',
+  'checkJobs',
 ] as const;
 
 const collectionPorts = [
@@ -240,7 +241,7 @@ export const stepWiring = {
   'websocket-disconnect': ['store'],
   'websocket-default': ['websockets'],
   'handle-failed-execution': ['store', 'workflows'],
-  sweep: ['probeJobs', 'checkJobs', 'ids', 'objects', ...outboxPorts],
+  sweep: ['probeJobs', 'ids', 'objects', ...outboxPorts],
   'record-changes': ['clock', 'timer', 'ids', 'store', 'settings', 'inventory', 'clusters', 'aws', 'alerts'],
   'process-knowledge-job': [
     'parser',

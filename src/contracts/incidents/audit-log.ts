@@ -81,6 +81,7 @@ export const EventName = z.enum([
   'incidents_expired',
   'investigation_restarted',
   'flapping_detected',
+  'closing_deferred',
   'triage_reviewed',
   'comment_added',
   'users_notified',

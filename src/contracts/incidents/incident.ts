@@ -85,6 +85,8 @@ export const Incident = z.strictObject({
   lastAlertAt: Instant.optional(),
   /** How many of the alerts have resolved. */
   resolvedAlerts: z.int().optional(),
+  /** Set while all alerts have resolved, and Mendgate's own reading has yet to agree. `objection` says what it shows. */
+  resolution: z.strictObject({ nextCheckAt: Instant, objection: z.string().optional() }).optional(),
   /** The incident that took over this one's alerts. */
   mergedInto: z.string().optional(),
   /** The incident that a user split this one from. It is never merged automatically. */
@@ -154,6 +156,8 @@ export const AlertRecord = z.strictObject({
   raw: z.string(),
   contentType: z.string(),
   resolvedAt: Instant.optional(),
+  /** Set if it resolved because its alarm treats missing data as good. That does not show that anything works. */
+  resolvedWithoutData: z.literal(true).optional(),
   /**
    * Set while the alert has stopped firing for lack of data. It then shows neither the problem nor its end. `firedAt`
    * is when it last fired, by the source's clock.

@@ -207,7 +207,8 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
     const noData = result === 'stopped' ? { since: context.now, firedAt } : undefined;
     const isWorse = result === 'refired' && hasWorsened(alert, record.value.alert);
     const latest = isWorse ? { alert, contentType, raw: await context.storePayload() } : {};
-    writes.push(updateItem(schemas.alert, record, { ...record.value, ...latest, resolvedAt, noData }));
+    const state = { resolvedAt, resolvedWithoutData: resolvedAt ? alert.alarm?.lacksData : undefined, noData };
+    writes.push(updateItem(schemas.alert, record, { ...record.value, ...latest, ...state }));
   }
   return writes;
 }

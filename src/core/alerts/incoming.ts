@@ -80,9 +80,9 @@ export function takeAlertBatch<T>(alerts: readonly T[]): T[] {
 /** Whether any of the incident's alerts has not resolved. */
 export const hasFiringAlerts = ({ alerts, resolvedAlerts = 0 }: Incident): boolean => alerts > resolvedAlerts;
 
-/** Whether an alert fires, or the problem has returned since the alerts resolved. */
+/** Whether an alert fires, or the problem has outlasted the alerts or has returned since they resolved. */
 export const hasOutage = (incident: Incident): boolean =>
-  hasFiringAlerts(incident) || incident.recurredAt !== undefined;
+  hasFiringAlerts(incident) || incident.recurredAt !== undefined || incident.resolution?.objection !== undefined;
 
 /**
  * The possible results of ingesting an alert. `stopped` means that it no longer fires, for lack of data. `noted` is a

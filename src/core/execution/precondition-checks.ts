@@ -1,4 +1,5 @@
 // Checks with fresh evidence that the problem of a plan is still there.
+
 import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
@@ -6,6 +7,7 @@ import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state
 import { getOrigin, type Precondition } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
 import { hasOutage } from '../alerts/incoming.ts';
+import { findQueryObjection } from '../diagnosis/alert-query/lapse.ts';
 import { awsCausesVersion, getAwsCause } from '../diagnosis/causes/aws/registry.ts';
 import { getCause, needsSymptom } from '../diagnosis/causes/registry.ts';
 import { isLlmFixOfHealthyPods } from '../diagnosis/llm-precondition.ts';
@@ -53,7 +55,7 @@ export const analyzerChecker: PreconditionChecker = {
   },
 };
 
-/** Revalidates a plan whose failure no pods show, so that only the alerts say whether it has ended. */
+/** Revalidates a plan whose failure no pods show, so that only the alerts and their queries say whether it has ended. */
 const changeChecker: PreconditionChecker = {
   handles: (precondition) =>
     (isAwsResource(precondition.object) && needsSymptom(precondition)) ||
@@ -63,7 +65,8 @@ const changeChecker: PreconditionChecker = {
   async check(precondition, context) {
     const { tenant, incident } = context.proposal;
     const stored = await loadItem(context.ports.store, schemas.incident, keys.incident(tenant, incident));
-    if (stored && stored.value.alerts > 0 && !hasOutage(stored.value))
+    const isResolved = stored !== undefined && stored.value.alerts > 0 && !hasOutage(stored.value);
+    if (isResolved && (await findQueryObjection(context.ports, stored.value)) === undefined)
       return { is: 'gone', state: 'healthy', message: 'all alerts have resolved' };
     return isAwsResource(precondition.object) ? checkAwsAction(context) : analyzerChecker.check(precondition, context);
   },

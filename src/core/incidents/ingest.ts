@@ -128,7 +128,7 @@ async function buildIncidentUpdate(
   const noLongerResolved = refired.filter(({ record }) => record?.value.resolvedAt !== undefined).length;
   const next: Incident = {
     ...(hasNewAlerts ? markDirty(stored.value) : stored.value),
-    ...(hasNewAlerts && { lastAlertAt: now }),
+    ...(hasNewAlerts && { lastAlertAt: now, resolution: undefined }),
     ...(refired.some(isNewFiring) && !stored.value.flapping && forgetEscalationReason(stored.value)),
     ...(user !== undefined && { hasUserAlerts: true }),
     ...markGuessedAlerts(changes),

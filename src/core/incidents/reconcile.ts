@@ -6,7 +6,6 @@ import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, type Verification } from '../../contracts/remediation/verification.ts';
-import type { OutboxRow } from '../../contracts/store/items.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getSecondsToNotice } from '../execution/user-steps.ts';
@@ -16,9 +15,11 @@ import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { reconciliationId } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { findOtherOutage } from './other-faults.ts';
+import { claimResolutionCheck, describeClosing, getResolutionTime, needsOwnReading } from './resolution.ts';
 import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
@@ -63,22 +64,52 @@ interface State {
 /** `later` keeps the outbox row, so that the sweep decides again every minute. */
 type NextStep = 'none' | 'later' | 'close' | 'investigate' | 'expire_review';
 
-/** Brings an incident's status in line with its alerts. It reads only stored state, so the order of events is irrelevant. */
+type ReconcilePorts = Pick<Ports, 'store' | 'settings' | 'clock'>;
+type Scope = { tenant: string; incident: string };
+
+/**
+ * Brings an incident's status in line with its alerts. It reads only stored state, so the order of events is irrelevant.
+ * The target is read by a job, because the function that delivers the outbox has no access to it.
+ */
 export async function reconcileIncident(
-  ports: Pick<Ports, 'store' | 'settings' | 'clock'>,
-  { tenant, incident, id }: OutboxRow,
+  ports: ReconcilePorts & Pick<Ports, 'checkJobs'>,
+  { tenant, incident }: Scope,
 ): Promise<NextStep> {
+  const { next, checkSince } = await reconcile(ports, { tenant, incident });
+  if (checkSince) await ports.checkJobs.send(JSON.stringify({ tenant, incidents: [incident], since: checkSince }));
+  return next;
+}
+
+/** Closes an incident after Mendgate's own reading has agreed with its resolved alerts, unless one has fired since. */
+export async function confirmResolution(ports: ReconcilePorts, { tenant, id, alertRevision = 0 }: Incident) {
+  await reconcile(ports, { tenant, incident: id }, alertRevision);
+}
+
+async function reconcile(ports: ReconcilePorts, scope: Scope, confirmedRevision?: number) {
   const { store } = ports;
-  return commit<NextStep>(store, { tenant, incident }, async () => {
+  return commit<{ next: NextStep; checkSince?: Instant }>(store, scope, async () => {
     // Read these before the alerts: a concurrent change to an alert writes one of them and fails this transaction.
-    const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
-    if (row === undefined) return { output: 'none' };
-    const stored = await requireIncident(store, { tenant, incident });
-    const state = await loadState(ports, stored.value);
-    const verdict = decide(state);
-    const wait = verdict === 'none' || verdict === 'later' ? await reviewWait(store, stored, state.now) : undefined;
-    if (wait !== undefined || verdict === 'later') return { output: 'later', ...wait };
-    return { output: verdict, ...combine({ writes: [deleteItem(row)] }, await apply(store, stored, verdict, state)) };
+    const row = await loadItem(store, schemas.outbox, keys.outbox(scope.tenant, scope.incident, reconciliationId));
+    if (row === undefined) return { output: { next: 'none' } };
+    const current = await requireIncident(store, scope);
+    const state = await loadState(ports, current.value);
+    const next = decide(state);
+    const { now, incident } = state;
+    const resolvedAt = getResolutionTime(state.alerts, now);
+    const isConfirmed = confirmedRevision === (incident.alertRevision ?? 0);
+    if (next === 'close' && !isConfirmed && (await needsOwnReading(store, incident, resolvedAt, now))) {
+      const claim = claimResolutionCheck(current, resolvedAt, now);
+      return { output: { next: 'later', ...(claim && { checkSince: resolvedAt }) }, writes: claim ? [claim] : [] };
+    }
+    const stored = withChanges(current, { resolution: undefined });
+    const wait = next === 'none' || next === 'later' ? await reviewWait(store, stored, now) : undefined;
+    const objection = isConfirmed ? undefined : incident.resolution?.objection;
+    const change = wait ?? (await apply(store, stored, next, state, objection));
+    // Nothing checks an objection any more, so it must not stay on the incident.
+    if (incident.resolution && change.writes.length === 0)
+      change.writes.push(updateItem(schemas.incident, stored, stored.value));
+    if (wait !== undefined || next === 'later') return { output: { next: 'later' }, ...change };
+    return { output: { next }, ...combine({ writes: [deleteItem(row)] }, change) };
   });
 }
 
@@ -103,10 +134,7 @@ async function reviewWait(store: Store, stored: Stored<Incident>, now: Instant):
  * Whether an alert fires while the incident is escalated or only waits for approval. False while a fix is incomplete or
  * is still being checked, because another investigation would hide that.
  */
-export async function isWaitingForUser(
-  ports: Pick<Ports, 'store' | 'settings' | 'clock'>,
-  incident: Incident,
-): Promise<boolean> {
+export async function isWaitingForUser(ports: ReconcilePorts, incident: Incident): Promise<boolean> {
   if (!['escalated', 'waiting'].includes(incident.status) || incident.review !== undefined) return false;
   const state = await loadState(ports, incident);
   return (
@@ -118,10 +146,7 @@ export async function isWaitingForUser(
   );
 }
 
-async function loadState(
-  { store, settings, clock }: Pick<Ports, 'store' | 'settings' | 'clock'>,
-  incident: Incident,
-): Promise<State> {
+async function loadState({ store, settings, clock }: ReconcilePorts, incident: Incident): Promise<State> {
   const partition = incidentPartition(incident.tenant, incident.id);
   const remediations = (await loadRemediations(store, incident)).map(({ value }) => value);
   const verifications =
@@ -251,15 +276,17 @@ const getInvestigationAge = ({ incident, now }: State): number =>
 async function apply(
   store: Store,
   stored: Stored<Incident>,
-  verdict: Exclude<NextStep, 'later'>,
+  verdict: NextStep,
   state: State,
+  objection: string | undefined,
 ): Promise<Transition> {
   const origin = fromStep('deliver-outbox', state.now);
   switch (verdict) {
     case 'none':
+    case 'later':
       return combine();
     case 'close':
-      return buildClosing(store, stored, { reason: 'all alerts have resolved', closedAs: 'resolved' }, origin);
+      return buildClosing(store, stored, { reason: describeClosing(objection), closedAs: 'resolved' }, origin);
     case 'expire_review':
       return buildEnding(store, stored, { status: 'escalated', reason: 'the triage was not reviewed in time' }, origin);
     case 'investigate':

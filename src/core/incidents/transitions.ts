@@ -147,18 +147,18 @@ export const findFiringAlert = async (store: Store, { tenant, id }: Incident) =>
     .find((record) => sendsResolveEvent(record.alert) && getAlertState(record) === 'firing')?.alert;
 
 /**
- * Turns an ending that would hide a firing alert into an escalation. Only two things outweigh such an alert: a user's
- * decision, which includes the alerts that the triage settings ignore, and a verification that knew of the alert.
+ * Turns an ending that would hide a firing or lapsed alert into an escalation. Only two things outweigh such an alert: a
+ * user's decision, which includes the alerts that the triage settings ignore, and a verification that knew of the alert.
  */
 async function keepVisible(store: Store, incident: Incident, ending: Ending): Promise<Ending> {
   const { alertRevision = 0 } = incident;
   const { status, closedAs, verifiedRevision = alertRevision } = ending;
   const isDismissed = closedAs === 'manual' || closedAs === 'false_positive';
   const isVerified = isHealthyAgain(status) && verifiedRevision === alertRevision;
-  const alert =
-    status === 'escalated' || isDismissed || isVerified ? undefined : await findFiringAlert(store, incident);
-  if (alert === undefined) return ending;
-  return { ...ending, status: 'escalated', reason: `the alert "${alert.title}" is firing; ${ending.reason}` };
+  if (status === 'escalated' || isDismissed || isVerified) return ending;
+  const alert = await findFiringAlert(store, incident);
+  const problem = alert ? `the alert "${alert.title}" is firing` : incident.resolution?.objection;
+  return problem === undefined ? ending : { ...ending, status: 'escalated', reason: `${problem}; ${ending.reason}` };
 }
 
 /**
@@ -199,6 +199,7 @@ export async function buildEnding(
     flapping: undefined,
     waitEndsAt: undefined,
     needsNoAction: undefined,
+    resolution: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
   if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueFixSearch(next, stored.rev));

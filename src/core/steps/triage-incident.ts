@@ -27,8 +27,9 @@ export const triageIncident = defineStep({
       const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
       const settings = await ports.settings.read(tenant, 'triage');
       // The stored alert has its original status, so apply any later resolution.
+      const hasLapsed = stored.value.resolution?.objection !== undefined;
       const currentAlerts = alerts.map(({ value }) =>
-        value.resolvedAt === undefined || isLikelyToRefire(stored.value, value.resolvedAt)
+        value.resolvedAt === undefined || hasLapsed || isLikelyToRefire(stored.value, value.resolvedAt)
           ? value.alert
           : { ...value.alert, status: 'resolved' as const },
       );

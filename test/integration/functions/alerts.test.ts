@@ -187,6 +187,7 @@ function deferFactories(factories: () => TestDeployment['factories']) {
     'knowledgeJobs',
     'channelJobs',
     'llmJobs',
+    'checkJobs',
   ] as const;
   return {
     store: () => factories().store(),

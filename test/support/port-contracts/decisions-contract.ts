@@ -211,6 +211,7 @@ export async function checkConcurrentDecisions(store: Store, numRuns: number): P
               knowledgeJobs: { send: never },
               channelJobs: { send: never },
               llmJobs: { send: never },
+              checkJobs: { send: never },
               store: scheduledStore,
               clock: { now: () => beforeExpiry },
               secrets,

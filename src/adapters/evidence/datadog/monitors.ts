@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertSamples } from '../../../contracts/alerts/coverage.ts';
 import { type AlertRule, Threshold } from '../../../contracts/alerts/query.ts';
+import { measuresWork } from '../../../contracts/alerts/work-metrics.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { DatadogApi } from './api.ts';
 
@@ -84,8 +85,11 @@ function parseMonitor({
   // Datadog sums counts over the window before it divides them. The mean of the ratios is near that, and their sum is not.
   const isRatioOfCounts = /\.as_count\(\)[\s)]*\/[\s(]*[a-z]/i.test(expression);
   const isAverage = aggregation === 'percentile' || (aggregation === 'sum' && isRatioOfCounts);
+  // Each metric is followed by its scope, as in `sum:trace.http.request.errors{env:prod}`.
+  const metrics = expression.split('{').flatMap((part) => /:([\w.]{1,200})$/.exec(part)?.[1] ?? []);
   return {
     measures: [{ query: expression.trim(), threshold }],
+    ...(measuresWork(metrics.map((name) => ({ name }))) && { isWork: true }),
     windowSeconds: Number(count) * (unitSeconds[unit] ?? 0),
     aggregate: isAverage ? 'avg' : (aggregation as AlertRule['aggregate']),
   };

@@ -1,5 +1,6 @@
 import { parser } from '@prometheus-io/lezer-promql';
 import { type AlertRule, type Measure, Threshold } from '../../../contracts/alerts/query.ts';
+import { type MetricName, measuresWork } from '../../../contracts/alerts/work-metrics.ts';
 
 /** A node of the syntax tree, without comments. */
 interface Node {
@@ -32,7 +33,7 @@ const arithmetic: Record<string, (a: number, b: number) => number> = {
  */
 export function analyzeExpression(
   text: string,
-): Pick<AlertRule, 'measures' | 'windowSeconds' | 'isObjectStatus'> | undefined {
+): Pick<AlertRule, 'measures' | 'windowSeconds' | 'isWork' | 'isObjectStatus'> | undefined {
   const root = parse(text);
   if (root === undefined) return undefined;
   const found = listMeasured(root).slice(0, maxMeasures);
@@ -41,6 +42,7 @@ export function analyzeExpression(
   return {
     measures: found.map(({ measure }) => measure),
     windowSeconds: Math.max(...found.map(({ node }) => getWindow(node))),
+    ...(measuresWork(names.map(toMetricName)) && { isWork: true }),
     ...(names.length > 0 && names.every((name) => name.startsWith('kube_')) && { isObjectStatus: true }),
   };
 }
@@ -171,6 +173,11 @@ const listMetricNames = (node: Node): string[] =>
   listNodes(node)
     .filter(({ name }) => name === 'VectorSelector')
     .map((selector) => findChild(selector, 'Identifier')?.text ?? selector.text);
+
+/** A selector without a name can state one in quotes. Its other labels say nothing about what is measured. */
+const toMetricName = (text: string): MetricName => ({
+  name: text.startsWith('{') ? (/(?:^\{\s*|__name__\s*=~?\s*)"([^"]*)"/.exec(text)?.[1] ?? '') : text,
+});
 
 /** The ranges of nested subqueries add up. A recording rule's name often ends with its range, such as `:rate5m`. */
 function getWindow(node: Node): number {

@@ -1,5 +1,6 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertRule, AlertSeries, Measure } from '../../../contracts/alerts/query.ts';
+import { measuresWork } from '../../../contracts/alerts/work-metrics.ts';
 import type { AwsAlarm, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { addSeconds, toMillis } from '../../../contracts/common/time.ts';
 import type { EvidenceClient, EvidenceResult, SignalBudget } from '../../platform/ports/evidence-sources.ts';
@@ -59,13 +60,17 @@ export async function runRule(
 }
 
 /** Converts a metric alarm. Undefined for other alarms, which have no history. */
-export function interpretAlarm({ name, metric, history, unit }: AwsAlarm, { alarm }: Pick<Alert, 'alarm'>) {
+export function interpretAlarm(
+  { name, metric, history, unit, sources = [] }: AwsAlarm,
+  { alarm }: Pick<Alert, 'alarm'>,
+) {
   if (metric === undefined) return undefined;
   const { periodSeconds, evaluationPeriods, ...measure } = metric;
   const rule: AlertRule = {
     origin: 'source',
     measures: [measure],
     labels: {},
+    ...(measuresWork(sources.map(({ namespace, name = '' }) => ({ namespace, name }))) && { isWork: true }),
     windowSeconds: periodSeconds,
     pendingSeconds: periodSeconds * evaluationPeriods,
   };

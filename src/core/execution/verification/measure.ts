@@ -16,6 +16,7 @@ import { readAwsSignals } from './readers/aws/signals.ts';
 import { readAwsTargets } from './readers/aws/targets.ts';
 import { readCounts } from './readers/counts.ts';
 import { readExternalChecks } from './readers/external-checks.ts';
+import { readJobs } from './readers/kubernetes/jobs.ts';
 import { readNodes } from './readers/kubernetes/nodes.ts';
 import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './readers/kubernetes/targets.ts';
 import { readLogs } from './readers/logs/logs.ts';
@@ -50,6 +51,7 @@ const workloadReaders: Record<string, Reader> = {
 const symptomReaders: Record<string, Reader> = {
   'requests of Mendgate': readOwnRequests,
   probes: readConfiguredProbes,
+  Jobs: readJobs,
   'alert queries': readAlertQueries,
   alerts: readAlerts,
   ...workloadReaders,

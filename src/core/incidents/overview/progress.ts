@@ -14,6 +14,7 @@ import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { isTemporary } from '../../planning/mitigation.ts';
 import { listControls, listRequestableCalls } from '../controls/list.ts';
+import { describeObjection } from '../resolution.ts';
 import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
@@ -30,6 +31,8 @@ export interface Progress extends Pick<IncidentOverview, 'state' | 'label' | 'aw
 /** Derives an incident's state and the next step. */
 export function describeProgress(facts: OverviewFacts): Progress {
   const progress = describeState(facts);
+  const { objection } = facts.incident.resolution ?? {};
+  if (objection !== undefined) progress.text = `${describeObjection(objection)} ${progress.text}`;
   // Every other text assumes that a plan can be approved and run. The switch cannot stop a user.
   if (facts.isKillSwitchOn && !progress.awaitsUserSteps) {
     const text = 'The kill switch is on, so no plan can be approved or run. Find out why before you turn it off.';

@@ -104,7 +104,8 @@ const isNewChange = ({ changesUntil, changeChecks }: Rediagnosis, changedAt: Ins
 async function claimCheck(store: Store, stored: Stored<Rediagnosis>, now: Instant, changedAt: Instant) {
   const { checks, changeChecks, round } = stored.value;
   const current = (await requireIncident(store, stored.value)).value;
-  if (current.status === 'open' || current.status === 'running') return false;
+  // An incident whose alerts have resolved has a schedule of its own.
+  if (current.status === 'open' || current.status === 'running' || current.resolution) return false;
   if (hasEnded(current.status) || (current.status === 'escalated' && !hasFiringAlerts(current))) {
     await store.write([updateItem(schemas.rediagnosis, stored, { ...stored.value, nextAt: undefined })]);
     return false;

@@ -46,6 +46,7 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   execution_stopped: 'Execution stopped',
   verification_completed: 'Fix checked',
   rolled_back: 'Rolled back',
+  closing_deferred: 'Kept open after the alerts resolved',
   flapping_detected: 'Alert is flapping',
   investigation_restarted: 'Investigation restarted',
   incident_escalated: 'Escalated',

@@ -51,12 +51,15 @@ export function queueStart({ name, input, ...row }: Start): Write {
   return createItem(schemas.outbox, keys.outbox(tenant, incident, id), start);
 }
 
+/** An incident has at most one row of this kind. */
+export const reconciliationId = 'reconcile';
+
 /** Builds the outbox write that closes, reopens or reinvestigates an incident if its alerts call for it. */
 export async function queueReconciliation(
   store: Store,
   { tenant, incident, now }: { tenant: string; incident: string; now: Instant },
 ): Promise<Write> {
-  const id = 'reconcile';
+  const id = reconciliationId;
   const key = keys.outbox(tenant, incident, id);
   const existing = await loadItem(store, schemas.outbox, key);
   return upsertItem(schemas.outbox, key, existing, { kind: 'reconcile', id, tenant, incident, at: now });

@@ -1,12 +1,14 @@
 // An alarm passes through SQS, Step Functions, a vector search, Bedrock and an emailed link, to a fix with an EKS token.
 // Each part depends on the one before it: see runbook-fault.ts.
+
 import { EventBridge } from '@aws-sdk/client-eventbridge';
-import { beforeAll, expect, inject, test } from 'vitest';
+import { beforeAll, expect, inject, onTestFinished, test } from 'vitest';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { OpenLinkResponse } from '../../../../src/contracts/api/links.ts';
 import { createWorkloadClient, pollUntil, readAudit } from '../../../../tools/k8s/kube.ts';
 import { account, region } from '../../../../tools/stack/up.ts';
 import { filterPersistedWrites } from '../../../support/cluster/helpers.ts';
+import { serve } from '../../../support/probes.ts';
 import { buildAlarmStateChange, createDeploymentClient } from './client.ts';
 import { emailFrom } from './deploy.ts';
 import { clusterName } from './eks-cluster.ts';
@@ -57,6 +59,18 @@ async function createDatadogMonitor(namespace: string): Promise<SetState> {
   };
 }
 
+/** The simulated pods serve nothing, so a server answers for them: with 503 until they are healthy. */
+async function probeWorkload(namespace: string): Promise<void> {
+  const workloads = createWorkloadClient(deployment.admin, namespace);
+  const url = await serve((_, response) => {
+    const answer = (isHealthy: boolean) => response.writeHead(isHealthy ? 200 : 503).end();
+    workloads.isHealthy(workload).then(answer, () => answer(false));
+  });
+  const verify = [{ target: { kind: 'Deployment', namespace, name: workload }, probes: [{ type: 'http', url }] }];
+  const original = await deployment.updateSettings('probes', { verify }, token);
+  onTestFinished(async () => void (await deployment.updateSettings('probes', original, token)));
+}
+
 async function waitForInvestigation(namespace: string): Promise<IncidentDetails> {
   const findInvestigated = async () => {
     const incident = await deployment.findIncident(namespace, token);
@@ -88,13 +102,16 @@ async function expectHealthyPods(namespace: string): Promise<void> {
   expect(await pollUntil('the fix', findOutcome, waitOptions)).toBe('healthy');
 }
 
+/** Both alarms are about restarts, so only a probe can confirm the recovery. */
 const sources = [
-  { source: 'cloudwatch', createAlarm: createCloudWatchAlarm, tags: [] },
-  { source: 'datadog', createAlarm: createDatadogMonitor, tags: ['smoke'] },
+  { source: 'cloudwatch', createAlarm: createCloudWatchAlarm, hasProbe: false, status: 'looks_healthy', tags: [] },
+  { source: 'datadog', createAlarm: createDatadogMonitor, hasProbe: true, status: 'recovered', tags: ['smoke'] },
 ];
 
-for (const { source, createAlarm, tags } of sources)
-  test(`an alarm from ${source} is fixed by the model's plan from a runbook`, { tags }, async () => {
+for (const { source, createAlarm, hasProbe, status, tags } of sources)
+  test(`an alarm from ${source} is fixed by the model's plan from a runbook, and ends as ${status}`, {
+    tags,
+  }, async () => {
     // A retried test needs new names.
     const namespace = `${source}-${Date.now().toString(36)}`;
     const listWrites = () => filterPersistedWrites(readAudit(deployment.controlPlane.dir), namespace);
@@ -102,6 +119,7 @@ for (const { source, createAlarm, tags } of sources)
       createAlarm(namespace),
       deployRunbookFault(deployment.admin, namespace),
     ]);
+    if (hasProbe) await probeWorkload(namespace);
     await setAlarmState('ALARM');
 
     const { incident, proposals, reasoning } = await waitForInvestigation(namespace);
@@ -120,7 +138,7 @@ for (const { source, createAlarm, tags } of sources)
 
     await expectHealthyPods(namespace);
     await setAlarmState('OK');
-    expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ source, status: 'recovered' });
+    expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ source, status });
     const executor = `arn:aws:sts::${account}:assumed-role/mendgate-${region}-executor/${proposal?.id}`;
     expect(listWrites()).toMatchObject([{ user: executor, verb: 'patch', name: workload, code: 200 }]);
   });

@@ -133,7 +133,9 @@ export function createDeploymentClient({ endpoint, outputs, issuer, controlPlane
         `the incident in ${namespace} to end`,
         async () => {
           const incident = await this.findIncident(namespace, token);
-          return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
+          return incident && ['recovered', 'looks_healthy', 'escalated', 'closed'].includes(incident.status)
+            ? incident
+            : undefined;
         },
         { timeoutMs: within, intervalMs },
       );

@@ -71,7 +71,7 @@ describe('retried approval state', () => {
       generation: 1,
       acknowledged: false,
     });
-    expect((await deployment.waitForIncidentEnd(namespace, ada)).status).toBe('recovered');
+    expect((await deployment.waitForIncidentEnd(namespace, ada)).status).toBe('looks_healthy');
     const after = await loadApprovalRequest(incident, approvalRequest.id);
     expect(after.value).toMatchObject({ status: 'approved', generation: 2, acknowledged: true });
     expect(after.value.encryptedToken).not.toBe(before.value.encryptedToken);

@@ -65,10 +65,10 @@ test('an incident that the rules fix gets a triage, cites the runbook, and is in
   );
 
   await post(`/approvals/${name}/decision`, { verdict: 'approved', planHash });
-  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'recovered' });
+  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'looks_healthy' });
   await waitFor('the summary', async () => (await getDetails(incident)).summary);
   await waitFor('the incident to be searchable', async () =>
-    (await search('ledger recovered')).items.some(({ document }) => document.metadata.incident === incident),
+    (await search('ledger looks healthy')).items.some(({ document }) => document.metadata.incident === incident),
   );
   await expectReplayableEvidence(deployment, incident, token);
   await expectValidAuditLog(deployment, incident, token);

@@ -179,8 +179,10 @@ describe.concurrent('a model', { timeout: 420_000 }, () => {
     await approve();
     await until('the change', async () => isDeepStrictEqual(await fault.read(site), fault.after));
     await notify(deployment, fault, site, false);
-    const ended = await waitFor('recovered', 'closed');
-    expect(ended).toMatchObject({ incident: { status: 'recovered' }, remediations: [{ outcome: 'recovered' }] });
+    // Only the alarm on a consumer's lag shows the work of its service.
+    const status = fault.labels === undefined ? 'recovered' : 'looks_healthy';
+    const ended = await waitFor('recovered', 'looks_healthy', 'closed');
+    expect(ended).toMatchObject({ incident: { status }, remediations: [{ outcome: status }] });
   });
 
   test.for(['aws', 'local'])('has both steps rolled back if they do not help (%s)', async (kind, { expect }) => {

@@ -61,7 +61,7 @@ test('an edited plan is checked again and runs at the scheduled time', async () 
   await pollUntil('the write', async () => listWrites(namespace).length > 0, polling);
   expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(runAt));
   // Without memory metrics, verification first waits 75 seconds for a leak to reach the higher limit.
-  expect(await deployment.waitForIncidentEnd(namespace, token, 180_000)).toMatchObject({ status: 'recovered' });
+  expect(await deployment.waitForIncidentEnd(namespace, token, 180_000)).toMatchObject({ status: 'looks_healthy' });
   const cart = await createWorkloadClient(deployment.admin, namespace).deployment('cart');
   expect(JSON.stringify(cart.spec)).toContain('300Mi');
 });
@@ -112,6 +112,6 @@ test('an upgrade keeps a pending request and its emailed link', { timeout: 600_0
 
   expect(listWrites(namespace)).toEqual([]);
   expect(await post(request, 'decision', { verdict: 'approved', link })).toMatchObject({ status: 200 });
-  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'recovered' });
+  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'looks_healthy' });
   expect(listWrites(namespace)).toHaveLength(1);
 });

@@ -31,6 +31,6 @@ test('keeps the fix of one fault, and then fixes the fault that it hid', { timeo
 
   const { id, status } = await deployment.waitForIncidentEnd(namespace, token);
   const { remediations } = await deployment.get<IncidentDetails>(`/api/v1/incidents/${id}`, token);
-  expect(status).toBe('recovered');
-  expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['kept', 'recovered']);
+  expect(status).toBe('looks_healthy');
+  expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['kept', 'looks_healthy']);
 });

@@ -4,8 +4,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
 import { formatRequest } from '../../../../src/cli/output/plan.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
+import { compareByTime } from '../../../../src/contracts/common/time.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
@@ -47,7 +49,7 @@ async function start(
       ...overrides,
     }),
   });
-  const sendAlarm = (value: string) =>
+  const sendAlarm = (value: string, reason = 'Threshold Crossed') =>
     server.send('POST', '/webhooks/cloudwatch/cloudwatch', {
       headers: { 'x-mendgate-key': webhookSecret },
       body: {
@@ -57,7 +59,7 @@ async function start(
         resources: [`arn:aws:cloudwatch:${from.region}:${from.account}:alarm:orders`],
         detail: {
           alarmName: 'orders',
-          state: { value, timestamp: server.now() },
+          state: { value, reason, timestamp: server.now() },
           configuration: scenario.alarm
             ? { metrics: [{ metricStat: { metric: scenario.alarm } }] }
             : { alarmRule: 'ALARM(nested)' },
@@ -113,7 +115,7 @@ function createDatabase(metric = 'FreeStorageSpace') {
 }
 
 test.for([
-  [200, 'recovered'],
+  [200, 'looks_healthy'],
   [90, 'escalated'],
 ] as const)('a fix that a user reports with %i GiB of storage ends as %s', async ([storage, status]) => {
   const database = createDatabase();
@@ -138,7 +140,7 @@ test('an RDS storage alarm reaches a verified fix with one write, although its r
   });
   await server.sendAlarm('OK');
   const { status, diagnosis } = await server.finish();
-  expect(status).toBe('recovered');
+  expect(status).toBe('looks_healthy');
   expect(server.listInputs('ModifyDBInstance')).toMatchObject([{ AllocatedStorage: '120', ApplyImmediately: 'true' }]);
   expect(diagnosis?.evidenceGaps).toMatchObject([{ source: 'events of RDS DBInstance orders' }]);
   expect(JSON.stringify(diagnosis)).toMatch(/autovacuum stalled/);
@@ -147,9 +149,9 @@ test('an RDS storage alarm reaches a verified fix with one write, although its r
 });
 
 test.each([
-  ['recovered', 'its alarm resolves', true],
-  ['unverified', 'no alarm shows the problem', false],
-])('a runbook with an AWS action and no checks is %s if %s', async (outcome, _, hasAlarm) => {
+  ['its alarm on storage resolves', true],
+  ['no alarm shows the problem', false],
+])('a runbook with an AWS action and no checks only looks healthy if %s', async (_, hasAlarm) => {
   const server = await start(createDatabase(), { hasAlarm: false });
   const post = async (path: string, body: object) => {
     const { status, bytes } = await server.send('POST', `/api/v1/${path}`, { as: 'owner', body });
@@ -171,7 +173,7 @@ test.each([
   if (hasAlarm) await server.sendAlarm('OK');
   await server.finish();
   const { body } = await server.send('GET', '/api/v1/executions', { as: 'ada' });
-  expect(body.items).toMatchObject([{ outcome }]);
+  expect(body.items).toMatchObject([{ outcome: 'looks_healthy' }]);
 });
 
 test('an edit that leaves out the AWS action of a runbook also changes how it is verified', async () => {
@@ -247,10 +249,7 @@ test.for([
   });
 });
 
-test.for([
-  ['rules', 'recovered', /^All checks passed/],
-  ['the LLM', 'escalated', /^Applied, not verified: nothing that was measured/],
-] as const)('after an alarm has lost its data, a fix by %s ends %s', async ([origin, status, reason]) => {
+test.for(['rules', 'the LLM'])('after an alarm has lost its data, a fix by %s only looks healthy', async (origin) => {
   const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
   const plan = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
   const model = await startScriptedServer(
@@ -273,7 +272,7 @@ test.for([
   const server = await start({ ...database, metric }, { overrides });
   await server.approve();
   await server.sendAlarm('INSUFFICIENT_DATA');
-  expect(await server.finish()).toMatchObject({ status, reason: expect.stringMatching(reason) });
+  expect(await server.finish()).toMatchObject({ status: 'looks_healthy' });
 });
 
 test('a Datadog monitor without an account or Region leads to a plan that says what was assumed', async () => {
@@ -402,13 +401,16 @@ test.each([
   expect(server.listInputs(update)).toEqual([{ FunctionVersion: '1', RevisionId: 'r1' }]);
 });
 
-test.each([false, true])('a redrive is sent once (response lost: %s)', async (isLost) => {
+/** A dead-letter queue whose oldest message has an age in seconds, and whose source queue is consumed again. */
+function createDeadLetters({ isLost = false, age = 40 }): Scenario {
   let deadLetters = 40;
-  const server = await start({
+  return {
     alarm: { namespace: 'AWS/SQS', name: 'ApproximateNumberOfMessagesVisible', dimensions: { QueueName: 'dlq' } },
     metric: (name, time, { QueueName }) =>
       QueueName === 'dlq'
-        ? deadLetters
+        ? name === 'ApproximateAgeOfOldestMessage'
+          ? deadLetters && age
+          : deadLetters
         : { NumberOfMessagesReceived: 600, NumberOfMessagesDeleted: time < changedAt ? 0 : 600 }[name],
     operations: {
       GetQueueUrl: ({ QueueName }) => ({ QueueUrl: QueueName }),
@@ -425,7 +427,24 @@ test.each([false, true])('a redrive is sent once (response lost: %s)', async (is
         return isLost ? 'drop' : {};
       },
     },
-  });
+  };
+}
+
+const noDatapoints = 'Threshold Crossed: 1 missing datapoint was treated as [NonBreaching].';
+
+test.each([
+  ['an alarm on a queue that resolves by its data', 'recovered', 40, undefined, /the alert "orders"/],
+  ['an alarm that resolves for lack of data', 'looks_healthy', 40, noDatapoints, /Nothing fails now/],
+  ['a backlog that has drained', 'recovered', 900, noDatapoints, /the backlog of/],
+])('%s ends a redrive as %s', async (_, status, age, alarmReason, reason) => {
+  const server = await start(createDeadLetters({ age }));
+  await server.approve();
+  await server.sendAlarm('OK', alarmReason);
+  expect(await server.finish()).toMatchObject({ status, reason: expect.stringMatching(reason) });
+});
+
+test.each([false, true])('a redrive is sent once (response lost: %s)', async (isLost) => {
+  const server = await start(createDeadLetters({ isLost }));
   await server.approve();
   await server.sendAlarm('OK');
   const outcome = await server.until(
@@ -477,7 +496,7 @@ test('an alarm on the Auto Scaling group of a shrunken node group restores its s
   });
   await server.approve();
   await server.sendAlarm('OK');
-  expect((await server.finish()).status).toBe('recovered');
+  expect((await server.finish()).status).toBe('looks_healthy');
   expect(scalingConfig).toEqual({ minSize: 0, maxSize: 3, desiredSize: 3 });
 });
 
@@ -509,7 +528,7 @@ test('a composite alarm is followed to the resources of its firing children', as
   expect((await server.approve()).pattern).toBe('rds.storage-low');
   await server.sendAlarm('OK');
   const { status, diagnosis } = await server.finish();
-  expect(status).toBe('recovered');
+  expect(status).toBe('looks_healthy');
   expect(diagnosis?.evidenceGaps.map(({ source }) => source)).toContain('DynamoDB Table *');
   expect(JSON.stringify(server.calls)).not.toContain('quiet');
 });
@@ -549,7 +568,7 @@ test('an empty target group is followed to the ECS service behind it', async () 
   });
   expect(await server.approve()).toMatchObject({ pattern: 'ecs.scaled-to-zero', target: { name: 'web' } });
   await server.sendAlarm('OK');
-  expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  expect(await server.finish()).toMatchObject({ status: 'looks_healthy' });
   expect(count).toBe(2);
 });
 
@@ -584,6 +603,48 @@ test.each([
   expect(configuration).toMatchObject(limits);
 });
 
+test.each([
+  ['recovered', 0],
+  ['escalated', 40],
+])('a raised timeout ends as %s if %i invocations a minute reach the new one', async (status, failures) => {
+  const configuration = { FunctionArn: 'arn', Timeout: 400, MemorySize: 128 };
+  let fixedAt = Infinity;
+  const event = { timestamp: Date.parse('2026-03-01T08:00:00Z'), message: 'Task timed out after 400.00 seconds' };
+  function countErrors(time: number): number {
+    if (time < fixedAt) return time > changedAt ? 40 : 0;
+    return time < fixedAt + configuration.Timeout ? 0 : failures;
+  }
+  const server = await start({
+    alarm: { namespace: 'AWS/Lambda', name: 'Errors', dimensions: { FunctionName: 'orders' } },
+    metric: (name, time) =>
+      ({ Invocations: 100, Errors: countErrors(time), Duration: countErrors(time) && 1000 * configuration.Timeout })[
+        name
+      ],
+    operations: {
+      'GET /functions/orders/configuration': () => configuration,
+      'GET /functions/orders/concurrency': () => ({}),
+      'GET /functions/orders/aliases': () => ({}),
+      'GET /event-source-mappings': () => ({}),
+      'PUT /functions/orders/configuration'(input) {
+        fixedAt = Date.parse(server.now()) / 1000;
+        return Object.assign(configuration, input);
+      },
+      FilterLogEvents: () => ({ events: [event] }),
+    },
+  });
+  const { id: incident } = await server.finish();
+  const steps = [{ name: 'Wait longer', uses: 'aws.set', with: { edits: [{ path: 'timeout', value: 800 }] } }];
+  for (const [path, body] of Object.entries({
+    runbooks: { source: JSON.stringify({ name: 'wait', title: 'Wait longer', steps }) },
+    'runbooks/wait/active': { version: 1 },
+    executions: { runbook: 'wait', incident },
+  }))
+    expect((await server.send('POST', `/api/v1/${path}`, { as: 'owner', body })).status).toBeLessThan(300);
+  await server.approve(undefined, { confirm: true });
+  await server.sendAlarm('OK');
+  expect([(await server.finish()).status, configuration.Timeout]).toEqual([status, 800]);
+});
+
 test('a redrive is proposed although the first finding, an outage that has ended, has no fix', async () => {
   const server = await startReportServer(readReport('dead-letters-after-an-outage'), { env: {} });
   const { incident, proposals } = await server.investigate();
@@ -611,7 +672,7 @@ test('a worker that only a model links to a database is stopped, and the fix is 
   const server = await start({ ...database, operations }, { overrides: { llm: createLocalLlm(model.env) } });
   expect(await server.approve(undefined, { confirm: true })).toMatchObject({ unlinked: [object] });
   await server.sendAlarm('OK');
-  expect(await server.finish()).toMatchObject({ status: expect.stringMatching(/recovered|mitigated/) });
+  expect(await server.finish()).toMatchObject({ status: expect.stringMatching(/looks_healthy|mitigated/) });
   expect(service.desiredCount).toBe(0);
 });
 
@@ -701,12 +762,12 @@ test.each(['diagnosed', 'submitted'])('a %s plan runs with an edit that the guar
   }
   await server.approve();
   if (hasAlarm) await server.sendAlarm('OK');
-  expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  expect(await server.finish()).toMatchObject({ status: 'looks_healthy' });
   expect(server.listInputs('ModifyDBInstance')).toMatchObject([{ AllocatedStorage: '130' }]);
 });
 
 test.each([
-  ['is back above its threshold', 12 * 2 ** 30, 'recovered', /shows in the query of the alert "orders"/],
+  ['is back above its threshold', 12 * 2 ** 30, 'looks_healthy', /Nothing fails now/],
   ['stays below its threshold', 2 ** 30, 'escalated', /returns 1070000000/],
   ['is no longer reported', undefined, 'escalated', /returns no data/],
 ])("verifies a fix with the alarm's own metric, which %s", async (_, valueAfter, status, reason) => {
@@ -726,9 +787,9 @@ test.each([
   await server.sendAlarm('OK');
   const incident = await server.finish();
   const { body } = await server.send('GET', `/api/v1/incidents/${incident.id}`, { as: 'ada' });
-  expect(body).toMatchObject({
+  expect({ ...body, evidence: (body as IncidentDetails).evidence.toSorted(compareByTime).slice(0, 1) }).toMatchObject({
     incident: { status },
-    remediations: [{ reason: expect.stringMatching(reason) }],
+    remediations: expect.arrayContaining([expect.objectContaining({ reason: expect.stringMatching(reason) })]),
     evidence: [
       {
         alertQueries: [

@@ -50,6 +50,7 @@ async function start({ rule, after, other = 9, fails, isTruncated, resolves = tr
         ...(rule?.aggregate === undefined && { condition: 'latency > 1' }),
         labels: { namespace: 'shop', pod: oldPod, instance: `${oldPod}:80`, region: 'eu' },
         windowSeconds: 120,
+        isWork: true,
         ...rule,
       };
     },
@@ -135,7 +136,7 @@ describe('the incident', () => {
 });
 
 describe('verification', () => {
-  const proof = /recovery shows in the query of the alert "Slow"/;
+  const proof = /before the fix/i;
   const isObjectStatus = true;
   test.each<[string, Scenario, string, RegExp]>([
     ['the new pod is fast, before the alert resolves', { after: () => 0.1, resolves: false }, 'recovered', proof],
@@ -152,25 +153,19 @@ describe('verification', () => {
       proof,
     ],
     ['the source is back after the fix', { after: () => 0.1, fails: 'before' }, 'recovered', proof],
-    [
-      "an object's status series ends",
-      { after: () => undefined, rule: { isObjectStatus } },
-      'recovered',
-      /recovery shows in the health/,
-    ],
-    // The query outranks the readiness of the pods.
-    ['the new pod is as slow', { after: () => 3 }, 'no_effect', /returns 3 \(alerts at > 1\)/],
+    ["an object's status series ends", { after: () => undefined, rule: { isObjectStatus } }, 'recovered', proof],
+    ['the new pod is as slow', { after: () => 3 }, 'still_failing', /returns 3 \(alerts at > 1\)/],
     [
       "each sample is low, but not a monitor's sum",
       { after: () => 0.9, rule: { aggregate: 'sum' } },
-      'inconclusive',
+      'still_failing',
       /returns [\d.]+ \(alerts at/,
     ],
-    ['the series vanishes', { after: () => undefined }, 'inconclusive', /returns no data/],
+    ['the series vanishes', { after: () => undefined }, 'unverified', /returns no data/],
     [
       'the series vanishes beside a healthy one',
       { after: () => undefined, other: 0.1, rule: { labels: { namespace: 'shop' } } },
-      'inconclusive',
+      'unverified',
       /no data for .*pod=cart-7d9c6b5f4-x2x8k/,
     ],
     [
@@ -182,17 +177,17 @@ describe('verification', () => {
     [
       'the series of the other alternative vanishes',
       { after: () => 0.1, rule: { measures: ['latency', 'lost'].map((query) => ({ query, threshold })) } },
-      'inconclusive',
+      'unverified',
       /no data for/,
     ],
-    ['the series fades within its window', { after: (s) => (s < 110 ? 0.1 : undefined) }, 'inconclusive', /no data/],
-    ['the source fails after the fix', { after: () => 0.1, fails: 'after' }, 'inconclusive', /too many requests/],
-    ['the source never answers', { after: () => 0.1, fails: 'always' }, 'inconclusive', /too many requests/],
-    ['the result is partial', { after: () => 0.1, isTruncated: true }, 'inconclusive', /A store is down/],
+    ['the series fades within its window', { after: (s) => (s < 110 ? 0.1 : undefined) }, 'unverified', /no data/],
+    ['the source fails after the fix', { after: () => 0.1, fails: 'after' }, 'unverified', /too many requests/],
+    ['the source never answers', { after: () => 0.1, fails: 'always' }, 'unverified', /too many requests/],
+    ['the result is partial', { after: () => 0.1, isTruncated: true }, 'unverified', /A store is down/],
     [
       'only the alert states the query, and it still fires',
       { after: () => 0.1, rule: { origin: 'alert' }, resolves: false },
-      'inconclusive',
+      'still_failing',
       /is still firing/,
     ],
   ])('if %s', async (_, scenario, verdict, message) => {

@@ -143,6 +143,7 @@ function toAlert(event: Envelope, detail: StateChange): { alert: Alert; dropped:
     region: normalizeLine(event.region ?? '', alertLimits.name) || undefined,
     account: normalizeLine(event.account ?? '', alertLimits.name) || undefined,
     metricAccount: metricAccount === event.account ? undefined : (metricAccount ?? undefined),
+    lacksData: state.reason?.includes('treated as [NonBreaching]') || undefined,
     metrics: listAlarmMetrics(metrics),
   });
   return {

@@ -1,4 +1,5 @@
 // Measures the queries of an incident's alerts.
+
 import * as z from 'zod';
 import { sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
 import {
@@ -8,13 +9,7 @@ import {
   formatValue,
 } from '../../../../contracts/alerts/query.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
-import {
-  addSeconds,
-  formatDuration,
-  type Instant,
-  secondsBetween,
-  toMillis,
-} from '../../../../contracts/common/time.ts';
+import { addSeconds, formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
 import {
@@ -24,11 +19,13 @@ import {
   openQueryContext,
   type QueryContext,
 } from '../../../diagnosis/alert-query/collect.ts';
-import { interpretAlarm, type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
+import { type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
+import { getDelay, isCurrent, readAgain } from '../../../diagnosis/alert-query/recheck.ts';
 import { getSpacing, isAlertSeries, listTimes, listViolations } from '../../../diagnosis/alert-query/series.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { maxConfirmSeconds } from '../rule.ts';
 import { isBad, roundTime, selectSince } from '../timeline.ts';
+import { isOutdated } from './kubernetes/jobs.ts';
 import {
   type Definition,
   findIndicator,
@@ -42,14 +39,11 @@ import {
 } from './round.ts';
 
 const samplesPerWindow = 12;
-/** Vendors that store raw samples publish them some minutes late. Datadog's AWS metrics take up to 15. */
-const publishingDelaySeconds = { alarm: 300, raw: 900 };
 /** A source that charges for its reads is still read this often, if its period is longer. */
 const maxPeriodSeconds = 300;
-/** Enough of the recent past to show that a violation has stayed. */
-const minRangeSeconds = 300;
-/** After a longer wait for approval, the diagnosis no longer shows the state that the fix has replaced. */
-const maxBaselineAgeSeconds = 120;
+/** A level moves only with each scrape, and the status of an object takes a few of them to end. Prometheus's default is a minute. */
+const scrapeSeconds = 60;
+const statusLagSeconds = 300;
 
 const State = z.object({
   /** Whether this is the monitoring system's own rule, so that its notification need not be waited for. */
@@ -58,7 +52,14 @@ const State = z.object({
   dueAt: z.number(),
 });
 
-const getQueryId = ({ fingerprint }: AlertRecord): string => `query ${fingerprint}`;
+/** Returns the ID of the indicator for an alert's query. */
+export const getQueryId = ({ fingerprint }: AlertRecord): string => `query ${fingerprint}`;
+
+/** Lists the alerts that a right fix resolves. That on a failed Job fires until the Job is deleted. */
+export const listResolvableAlerts = (round: Round): AlertRecord[] =>
+  round.alerts.filter(
+    ({ alert }) => sendsResolveEvent(alert) && round.isOwn(alert.resource) && !isOutdated(round, alert.resource),
+  );
 
 /** Returns the ID of the indicator that evaluates an alert's own rule, if there is one. */
 export function findOwnQuery(round: Round, record: AlertRecord): string | undefined {
@@ -69,7 +70,7 @@ export function findOwnQuery(round: Round, record: AlertRecord): string | undefi
 /** Measures the queries that showed an alert's violation at the diagnosis, and those that could not be run then. */
 export async function readAlertQueries(round: Round): Promise<Indicator[]> {
   const { ports, incident, now } = round;
-  const records = round.alerts.filter(({ alert }) => sendsResolveEvent(alert) && round.isOwn(alert.resource));
+  const records = listResolvableAlerts(round);
   if (records.length === 0) return [];
   const queries = (await loadAlertQueries(ports.store, incident)).flatMap((query) => {
     const record = records.find(({ fingerprint }) => fingerprint === query.alert);
@@ -106,7 +107,7 @@ async function readQuery(
     return gap === undefined ? undefined : recordSample(round, common, toUnreadable(common.name, gap));
   if (result.violation === undefined) return undefined;
 
-  const { windowSeconds, isObjectStatus, origin } = result.rule;
+  const { windowSeconds, isObjectStatus, isWork, origin } = result.rule;
   // Until then the value includes samples from before the fix, and even a series that has stopped still has one.
   const lagSeconds = Math.min(windowSeconds, maxConfirmSeconds);
   const reading =
@@ -114,13 +115,15 @@ async function readQuery(
   // The cluster's API has already shown the status of the objects, so such a query can only add a doubt.
   if (isObjectStatus)
     return (
-      reading?.doubt && recordSample(round, { ...common, kind: 'trend', lagSeconds: minRangeSeconds }, reading.doubt)
+      reading?.doubt && recordSample(round, { ...common, kind: 'trend', lagSeconds: statusLagSeconds }, reading.doubt)
     );
   const definition: Definition = {
     ...common,
-    // It stands for the requests to the plan's target, so it outranks the readiness of that.
     resource: round.proposal.plan.target,
+    ...(isWork && windowSeconds === lagSeconds && !reading?.isSilent && { isWork }),
     lagSeconds,
+    ...(result.alarm !== undefined && { stepSeconds: windowSeconds }),
+    ...(windowSeconds === 0 && { stepSeconds: scrapeSeconds }),
     state: {
       isOwnRule: origin === 'source' && !isChildAlarm(result, record),
       dueAt: now + (reading?.periodSeconds ?? 0),
@@ -143,21 +146,28 @@ const toUnsettled = (name: string, { rule }: AlertQueryResult): Sample => ({
   message: `${name} still includes the time before the fix${rule.windowSeconds > 0 ? `, because it covers ${formatDuration(rule.windowSeconds)}` : ''}`,
 });
 
-/** Returns the measurements since the fix took effect, or the doubt that takes their place. */
+/**
+ * Returns the measurements whose period began after the fix took effect, or the doubt that takes their place.
+ * `isSilent` is set if a lack of data is normal. The query then neither objects nor confirms.
+ */
 async function measureQuery(
   round: Round,
   context: QueryContext,
   record: AlertRecord,
   result: AlertQueryResult,
   name: string,
-): Promise<{ measurements?: Measurement[]; doubt?: Sample; periodSeconds?: number }> {
+): Promise<{ measurements?: Measurement[]; doubt?: Sample; isSilent?: true; periodSeconds?: number }> {
   const { rule, violation, alarm, source } = result;
-  const effectAt = round.rollout.effectAt ?? 0;
+  const settledAt = (round.rollout.effectAt ?? 0) + Math.min(rule.windowSeconds, maxConfirmSeconds);
+  const stepSeconds = Math.max(1, Math.floor(round.windowSeconds / samplesPerWindow));
   try {
-    const readings = await readAgain(context, record, result, round);
+    // This uses the threshold as it was recorded, so that raising it does not count as a recovery.
+    const readings = await readAgain(context, record.alert, result, stepSeconds, round.windowSeconds);
     const [reading] = readings;
     if (reading === undefined) return { doubt: toUnreadable(name, `${source} no longer has it`) };
-    const measurements = selectSince(measureReading(round, reading, name), effectAt);
+    const all = selectSince(measureReading(round, reading, name), round.rollout.effectAt ?? 0);
+    // The time of a sample is rounded down to a second.
+    const measurements = all.filter(({ to }) => to + 1 >= settledAt);
     const last = measurements.at(-1);
     if (rule.isObjectStatus) {
       const isViolated = isCurrent(reading.conditionTimes?.at(-1) ?? 0, round.now, reading.stepSeconds);
@@ -168,11 +178,15 @@ async function measureQuery(
       doubt: { is: 'unknown' as const, message: `${name} ${problem}` },
       periodSeconds,
     });
-    const age = round.elapsedSeconds - (last?.to ?? effectAt);
+    const age = round.elapsedSeconds - (all.at(-1)?.to ?? round.rollout.effectAt ?? 0);
     if (age > getDelay(result) + reading.stepSeconds + 1)
-      return toUnknown('returns no data, which does not show a recovery');
-    const settledAt = effectAt + Math.min(rule.windowSeconds, maxConfirmSeconds);
-    if (last === undefined || last.to + 1 < settledAt) return { periodSeconds };
+      // CloudWatch has no datapoints for a count of errors that is zero.
+      return alarm !== undefined &&
+        record.resolvedAt !== undefined &&
+        reading.measure.threshold?.operator.startsWith('>')
+        ? { doubt: { is: 'good' }, isSilent: true, periodSeconds }
+        : toUnknown('returns no data, which does not show a recovery');
+    if (last === undefined) return { periodSeconds };
     if (isBad(last)) return { measurements, periodSeconds };
     if (reading.truncated !== undefined) return toUnknown(`has an incomplete result (${reading.truncated})`);
     const vanished =
@@ -187,26 +201,17 @@ async function measureQuery(
 
 /** Uses what the diagnosis has read, so that the time before the fix costs no query. */
 function measureBefore(round: Round, result: AlertQueryResult, name: string): Measurement[] {
-  const { rule, series, violation } = result;
+  const { rule, series } = result;
   const [measure = { query: '' }] = rule.measures;
   // The plan's start is the reference, so that a later step of the clock does not move these.
   const start = { ...round, now: round.startedAt, elapsedSeconds: 0 };
   const all = measureReading(start, { measure, series, stepSeconds: getSpacing(series) ?? 1 }, name);
   const end = all.at(-1)?.to ?? 0;
   const recent = selectSince(all, end + getEarlierPeriods(round).baseline.from);
-  const message = `${name} was not read between the diagnosis and the fix`;
-  const unread: Measurement[] =
-    -end > maxBaselineAgeSeconds + getDelay(result) ? [{ from: end, to: 0, is: 'unknown', message }] : [];
-  if (recent.some(isBad)) return [...recent, ...unread];
-  const value =
-    measure.threshold && violation?.value !== undefined
-      ? Math.abs(violation.value - measure.threshold.value)
-      : undefined;
-  const to = unread[0]?.from ?? 0;
-  return [{ from: to - 1, to, is: 'bad', value, message: `${name} violated its rule` }, ...unread];
+  return recent.some(isBad) ? recent : [{ from: -1, to: 0, is: 'bad', message: `${name} violated its rule` }];
 }
 
-/** Each sample stands for one step. Its value is its distance from the threshold. */
+/** Each sample stands for one step. Its value is its distance from the threshold, which shows whether a backlog drains. */
 function measureReading(round: Round, reading: Reading, name: string): Measurement[] {
   const {
     measure: { threshold },
@@ -236,37 +241,6 @@ function measureReading(round: Round, reading: Reading, name: string): Measureme
 }
 
 const isChildAlarm = ({ alarm }: AlertQueryResult, { alert }: AlertRecord): boolean => alarm !== alert.alarm?.name;
-
-/** Returns how old the latest sample of a series that is still reported can be. */
-function getDelay({ alarm, rule }: AlertQueryResult): number {
-  if (alarm !== undefined) return rule.windowSeconds + publishingDelaySeconds.alarm;
-  return rule.aggregate === undefined ? 0 : publishingDelaySeconds.raw;
-}
-
-/** Whether a sample, whose time is rounded down to a second, is recent enough for a series that is still reported. */
-const isCurrent = (time: number, now: Instant, maxAgeSeconds: number): boolean =>
-  time >= toMillis(now) / 1000 - maxAgeSeconds - 1;
-
-/** Uses the threshold as it was recorded, so that raising it does not count as a recovery. */
-async function readAgain(
-  { aws, sources, session, budget, at }: QueryContext,
-  { alert }: AlertRecord,
-  result: AlertQueryResult,
-  { windowSeconds }: Round,
-): Promise<Reading[]> {
-  const stepSeconds = Math.max(1, Math.floor(windowSeconds / samplesPerWindow));
-  const range = {
-    from: addSeconds(at, -(Math.max(windowSeconds, minRangeSeconds) + stepSeconds + 2 * getDelay(result))),
-    to: at,
-  };
-  if (result.alarm !== undefined) {
-    const alarm = await (await aws.open(alert.alarm ?? {}, 'reader', { session })).readAlarm(result.alarm, range);
-    const reading = alarm && interpretAlarm(alarm, alert)?.reading;
-    return reading ? [{ ...reading, measure: result.rule.measures[0] ?? reading.measure }] : [];
-  }
-  const { queryMetrics } = sources.find(({ name }) => name === result.source) ?? {};
-  return queryMetrics ? runRule({ queryMetrics }, result.rule, { range, stepSeconds, budget }) : [];
-}
 
 /**
  * Names a series that violated the rule and has no successor now, so that the healthy ones cannot vouch for it. The

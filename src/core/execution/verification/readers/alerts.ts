@@ -1,14 +1,14 @@
 // Measures the alerts of an incident that report when they resolve.
 
-import { sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
 import { getSourceTitle } from '../../../../contracts/alerts/sources.ts';
+import { measuresWork } from '../../../../contracts/alerts/work-metrics.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
 import { defaultAlertResolveSeconds } from '../../../../contracts/config/settings.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
 import { addMeasurements, isBad, selectBefore } from '../timeline.ts';
-import { findOwnQuery } from './alert-queries.ts';
+import { findOwnQuery, getQueryId, listResolvableAlerts } from './alert-queries.ts';
 import { findIndicator, type Round, recordSample, type Sample } from './round.ts';
 
 /** Firing alerts come first, so the others are good whenever these are. */
@@ -19,8 +19,8 @@ export async function readAlerts(round: Round): Promise<Indicator[]> {
   const isIgnored = ({ resolvedAt }: AlertRecord) => round.settings.alertResolveSeconds === 0 && !resolvedAt;
   const getRank = ({ measurements, outrankedBy }: Indicator) =>
     measurements.at(-1)?.is === 'good' ? 2 : Number(outrankedBy !== undefined);
-  return round.alerts
-    .filter((record) => sendsResolveEvent(record.alert) && round.isOwn(record.alert.resource) && !isIgnored(record))
+  return listResolvableAlerts(round)
+    .filter((record) => !isIgnored(record))
     .flatMap((record) => readAlert(round, record) ?? [])
     .sort((a, b) => getRank(a) - getRank(b))
     .slice(0, maxAlerts);
@@ -36,11 +36,14 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   const wasSeenFiring = selectBefore(findIndicator(round, id)?.measurements ?? []).some(isBad);
   const isTelling = resolvedAt === undefined ? noData === undefined : wasSeenFiring || resolvedAt >= round.startedAt;
   if (!isTelling && sample.is === 'good') return undefined;
-  const { alertResolveSeconds: lagSeconds = defaultAlertResolveSeconds } = round.settings;
+  const { alertResolveSeconds = defaultAlertResolveSeconds } = round.settings;
+  // An alert on a long window fires for as long as that includes the time before the fix.
+  const lagSeconds = Math.max(alertResolveSeconds, findIndicator(round, getQueryId(record))?.lagSeconds ?? 0);
   const outrankedBy = round.incident.flapping ? undefined : findOwnQuery(round, record);
+  const work = isWork(round, record) && { isWork: true as const };
   const indicator = recordSample(
     round,
-    { id, name, resource: round.proposal.plan.target, kind: 'alert', lagSeconds, outrankedBy },
+    { id, name, resource: round.proposal.plan.target, kind: 'alert', lagSeconds, outrankedBy, ...work },
     sample,
   );
   const wasFiring = isTelling && (alert.startedAt ?? record.receivedAt) <= round.startedAt;
@@ -56,18 +59,23 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
 }
 
 /**
- * A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. If
- * only alerts show the result of a plan, they must last the window that its targets otherwise would.
+ * Whether an alert can confirm a recovery without its query. Only a CloudWatch alarm states its metrics, and whether it
+ * had data. Any other alert also resolves when its data stops, so only its query can confirm.
  */
-function measureAlert(
-  { incident, proposal, windowSeconds, now }: Round,
-  { alert, noData, resolvedAt = noData?.since }: AlertRecord,
-  name: string,
-): Sample {
+const isWork = (round: Round, record: AlertRecord): boolean =>
+  measuresWork(record.alert.alarm?.metrics ?? []) &&
+  (record.noData ?? record.resolvedWithoutData) === undefined &&
+  findIndicator(round, getQueryId(record)) === undefined;
+
+/** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
+function measureAlert(round: Round, record: AlertRecord, name: string): Sample {
+  const { incident, now, elapsedSeconds, rollout } = round;
+  const { alert, noData, resolvedAt = noData?.since } = record;
   if (resolvedAt === undefined)
     return { is: 'bad', message: `${name} is still firing in ${getSourceTitle(alert.source)}` };
-  if (proposal.plan.verification.type === 'alerts' && secondsBetween(resolvedAt, now) < windowSeconds)
-    return { is: 'pending', message: `${name} must stay resolved for ${formatDuration(windowSeconds)}` };
+  const periodSeconds = Math.max(0, ...(alert.alarm?.metrics ?? []).map((metric) => metric.periodSeconds ?? 0));
+  if (isWork(round, record) && elapsedSeconds - (rollout.effectAt ?? 0) < periodSeconds)
+    return { is: 'pending', message: `${name} still includes the time before the fix` };
   const { flapping, refiredAt = [] } = incident;
   const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
   if (!flapping || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };

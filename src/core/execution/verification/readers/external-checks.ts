@@ -29,7 +29,9 @@ export async function readExternalChecks(round: Round): Promise<Indicator[]> {
     const missing: Sample = { is: 'unknown', message: `${name} are no longer reported` };
     const sample = await inspect(round, resource, (cluster) => measureChecks(cluster, resource, name));
     if (sample || wasReported)
-      indicators.push(recordSample(round, { id, name, resource, kind: 'metric', lagSeconds }, sample ?? missing));
+      indicators.push(
+        recordSample(round, { id, name, resource, kind: 'metric', isWork: true, lagSeconds }, sample ?? missing),
+      );
   }
   return indicators.slice(0, maxObjects);
 }

@@ -20,11 +20,16 @@ export async function readRunbookChecks(round: Round): Promise<TargetReading | u
       ),
     ),
   );
-  // A check that uses the output of a step is unknown before the fix, when one that fails is enough to show the problem.
-  const failure = round.isBeforeFix ? states.find(({ is }) => is === 'waiting') : undefined;
-  const state = failure ?? combineStates(states);
-  const definition = { id: 'runbook checks', name: "the runbook's checks", resource: target, kind: 'check' } as const;
-  return { state, indicators: [recordState(round, definition, state)] };
+  // A request on an HTTP connection exercises a service. What a command, a statement or a cloud's API reads is not known.
+  const groups = Map.groupBy(states, (_, index) => verification.checks[index]?.connection.type === 'http');
+  const indicators = [...groups].map(([isWork, group]) => {
+    const name = isWork ? "the runbook's HTTP checks" : "the runbook's checks";
+    const definition = { id: name, name, resource: target, kind: 'check', ...(isWork && { isWork }) } as const;
+    // A check that uses the output of a step is unknown before the fix, when one that fails is enough to show the problem.
+    const failure = round.isBeforeFix ? group.find(({ is }) => is === 'waiting') : undefined;
+    return recordState(round, definition, failure ?? combineStates(group));
+  });
+  return { state: combineStates(states), indicators };
 }
 
 async function runCheck(

@@ -266,6 +266,7 @@ describe("an alert's rule", () => {
       labels: { monitor_id: '7' },
       windowSeconds,
       aggregate,
+      ...(query.includes('trace.') && { isWork: true }),
     });
   });
 

@@ -18,11 +18,7 @@ const withConditions = (...types: string[]) => ({
   status: { conditions: types.map((type) => ({ type, status: 'True' })) },
 });
 const job = (condition: string, created = 1) =>
-  build('Job', withConditions(condition), {
-    name: `run${created}`,
-    creationTimestamp: at(created),
-    ownerReferences: [{ kind: 'CronJob', name: 'cart' }],
-  });
+  build('Job', withConditions(condition), { creationTimestamp: at(created) });
 const ingress = (name: string) =>
   build('Ingress', { spec: { rules: [{ http: { paths: [{ backend: { service: { name } } }] } }] } });
 const pvc = (storage: string) =>
@@ -50,10 +46,6 @@ test.each<[string, string, KubeObject, KubeObject[]?]>([
   ['a running Job', 'waiting', build('Job', {})],
   ['a new Job that failed', 'failed', job('Failed')],
   ['an old Job that failed', 'waiting', job('Failed', -60)],
-  ['a CronJob that last ran before the change', 'waiting', build('CronJob', {}), [job('Complete', -60)]],
-  ['a CronJob whose new run completed', 'passed', build('CronJob', {}), [job('Failed', -60), job('Complete')]],
-  ['a CronJob whose new run failed', 'failed', build('CronJob', {}), [job('Failed')]],
-  ['a CronJob whose latest run failed', 'failed', build('CronJob', {}), [job('Failed', 8), job('Complete', 2)]],
   ['a healthy Rollout', 'passed', rollout({ phase: 'Healthy' }), rolloutPods],
   ['a Rollout with a stale status', 'waiting', rollout({ phase: 'Healthy', observedGeneration: '1' }), rolloutPods],
   ['a paused Rollout', 'waiting', rollout({ phase: 'Paused' })],
@@ -67,11 +59,6 @@ test.each<[string, string, KubeObject, KubeObject[]?]>([
   ['an HPA without metrics', 'waiting', build('HorizontalPodAutoscaler', withConditions('AbleToScale'))],
 ])('%s: %s', (_, is, object, extra = []) => {
   const state = record(shop({ extra }), 10);
-  const jobs = extra.filter(({ kind }) => kind === 'Job');
-  state.reads.push({
-    query: { verb: 'list', kind: 'Job', namespace: 'shop' },
-    result: { is: 'objects', objects: jobs },
-  });
   const context = { clusterState: createClusterState(state), startedAt: ranAt, hasNewRevision: true };
   expect(checkObject(object, context)).toMatchObject({ is });
 });

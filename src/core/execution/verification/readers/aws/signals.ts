@@ -1,4 +1,4 @@
-// Measures the requests to AWS resources by the roles of their CloudWatch metrics.
+// Measures the requests to AWS resources and the backlogs of queues, by the roles of their CloudWatch metrics.
 
 import * as z from 'zod';
 import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
@@ -6,22 +6,16 @@ import type { SignalRole } from '../../../../../contracts/aws/resource-types/res
 import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
 import { undoActionId } from '../../../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
+import { formatCount } from '../../../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { getMedian } from '../../../../diagnosis/alert-query/series.ts';
+import { hasBacklog } from '../../../../evidence/aws/queues.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
 import { listPlanResources } from '../../context.ts';
 import { getUsualShare, measureRequests, minFailures, type RequestCount } from '../../slots.ts';
-import {
-  addMeasurements,
-  isBad,
-  isConclusive,
-  roundTime,
-  selectBefore,
-  selectLastRun,
-  sumFailures,
-} from '../../timeline.ts';
+import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../../timeline.ts';
 import {
   assertClockAfterStart,
   type Definition,
@@ -41,14 +35,14 @@ const periodSeconds = 60;
 /** CloudWatch can publish a datapoint this late. */
 const publishingSeconds = 180;
 const baselineSeconds = 900;
+/** Consumers must start, and CloudWatch must publish the age of the oldest message. */
+const backlogLagSeconds = 600;
 const maxResources = 12;
 
 /** The usual share is recorded once, because the metrics that are read move on. */
 const State = z.object({
   usualShare: z.number(),
   wasActive: z.boolean(),
-  /** The requests per second in the quietest minute before the fault. */
-  usualRate: z.number(),
   /** A function's timeout before the fix. */
   timeoutSeconds: z.number(),
 });
@@ -75,10 +69,26 @@ export async function readAwsSignals(round: Round): Promise<Indicator[]> {
   const resources = new Map([...named, ...known, ...groups].map((resource) => [formatAwsRef(resource), resource]));
   return [...resources.values()]
     .slice(0, maxResources)
-    .flatMap((resource) => readResource(round, record, resource) ?? []);
+    .flatMap((resource) => [readRequests(round, record, resource), readBacklog(round, record, resource)])
+    .filter((indicator) => indicator !== undefined);
 }
 
-function readResource(round: Round, record: ClusterStateRecord, resource: Resource): Indicator | undefined {
+/** Measures a queue whose messages were waiting before the fix. */
+function readBacklog(round: Round, record: ClusterStateRecord, resource: Resource): Indicator | undefined {
+  const label = formatAwsRef(resource);
+  const [id, name, view] = [`backlog ${label}`, `the backlog of ${label}`, findAwsView(record, resource)];
+  const queue = isViewOf(view, 'queue') ? view : undefined;
+  if (!(round.isBeforeFix ? queue && hasBacklog(queue) : findIndicator(round, id))) return undefined;
+  const timing = { lagSeconds: backlogLagSeconds, stepSeconds: periodSeconds };
+  const definition: Definition = { id, name, resource, kind: 'metric', isWork: true, ...timing };
+  const gap = findMetricsGap(record, resource);
+  if (!queue || gap) return recordSample(round, definition, toUnreadable(name, gap ?? 'it was not read'));
+  const value = queue.state.visible + queue.state.inFlight;
+  const message = `${label} has a backlog of ${formatCount(value, 'message')}`;
+  return recordSample(round, definition, hasBacklog(queue) ? { is: 'bad', value, message } : { is: 'good' });
+}
+
+function readRequests(round: Round, record: ClusterStateRecord, resource: Resource): Indicator | undefined {
   const roles = Object.values(findResourceType(resource.kind)?.signals ?? {}).map(({ role }) => role);
   // Messages arrive in a queue whether or not anything consumes them.
   const role = (['work', 'traffic'] as const).find((item) => roles.includes(item));
@@ -91,7 +101,8 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
     name: `the requests to ${label}`,
     resource,
     kind: 'requests',
-    isWork: true,
+    // An instance's traffic is bytes, and cannot fail.
+    ...(roles.some((item) => item === 'work' || item === 'errors' || item === 'throttles') && { isWork: true }),
     lagSeconds: periodSeconds,
     stepSeconds: periodSeconds,
     state: previous?.state,
@@ -116,21 +127,20 @@ function readResource(round: Round, record: ClusterStateRecord, resource: Resour
   const stopMessage = (mustWork || hadNoTasks) && state.wasActive ? `${label} had no ${role}` : undefined;
 
   const timeline = measureBefore(previous?.measurements ?? [], counts, { state, brokenAt, hadNoTasks, stopMessage });
-  timeline.push(...selectLostRead(previous?.measurements ?? [], timeline));
+  // An invocation is reported when it ends, so a raised timeout hides for that long those that still hang.
+  const hiddenSeconds = timeoutSeconds > Math.max(periodSeconds, state.timeoutSeconds) ? timeoutSeconds : 0;
+  const { elapsedSeconds, rollout } = round;
+  const isSettled = ({ from, to }: Measurement) =>
+    from >= (rollout.effectAt ?? 0) && to + hiddenSeconds <= elapsedSeconds;
   const after = counts.filter(({ from }) => from >= 0);
-  timeline.push(...measureRequests(timeline, after, state));
-  const message = `${label} has had no ${role} since the change`;
-  timeline.push(...measureSilence(round, timeline, { message, mustWork: mustWork || timeline.some(isBad) }));
+  timeline.push(...measureRequests(timeline, after, state).filter((item) => isBad(item) || isSettled(item)));
+  const silence = {
+    message: `${label} has had no ${role} since the change`,
+    mustWork: mustWork || timeline.some(isBad),
+    delaySeconds: publishingSeconds + hiddenSeconds,
+  };
+  timeline.push(...measureSilence(round, timeline, silence));
   return { ...recordPeriods(round, { ...definition, state }, []), measurements: timeline };
-}
-
-/**
- * Selects a read that failed just before the fix, unless its time has been measured since. CloudWatch adds the rest of
- * the minute to those last seconds, so they stay unknown, and may have been worse than what a rollback would replace.
- */
-function selectLostRead(recorded: readonly Measurement[], before: readonly Measurement[]): Measurement[] {
-  const measuredUntil = before.at(-1)?.to ?? 0;
-  return selectLastRun(selectBefore(recorded), 'unknown').filter(({ from }) => from >= measuredUntil);
 }
 
 interface Fault {
@@ -149,10 +159,7 @@ function measureBefore(
 ): Measurement[] {
   const start = Math.max(-baselineSeconds, brokenAt - publishingSeconds);
   const before = counts.filter(({ from, to }) => to <= 0 && from >= start);
-  const all = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
-  // A stray failure from before the fault must not hide that the requests have stopped.
-  const early = all.filter((item) => isBad(item) && item.to <= brokenAt);
-  const timeline = Math.round(sumFailures(all)) < minFailures ? all.filter((item) => !early.includes(item)) : all;
+  const timeline = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
   if (timeline.some(isBad)) return timeline;
   const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
   if (stopMessage !== undefined && -stoppedAt > publishingSeconds + periodSeconds)
@@ -165,21 +172,21 @@ function measureBefore(
 function measureSilence(
   round: Round,
   timeline: readonly Measurement[],
-  { message, mustWork }: { message: string; mustWork: boolean },
+  { message, mustWork, delaySeconds }: { message: string; mustWork: boolean; delaySeconds: number },
 ): Measurement[] {
   const unread = getUnreadPeriod(round, timeline);
   if (unread === undefined) return [];
-  const isOverdue = unread.to - unread.from > publishingSeconds + periodSeconds;
+  // The minute in which the fix took effect does not count.
+  const since = Math.max(timeline.findLast(isConclusive)?.to ?? 0, (round.rollout.effectAt ?? 0) + periodSeconds);
+  const isOverdue = unread.to - since > delaySeconds + periodSeconds;
   if (mustWork) return isOverdue ? [{ ...unread, is: 'unknown', message }] : [];
   return isOverdue || timeline.length === 0 ? [{ ...unread, is: 'good', total: 0 }] : [];
 }
 
 function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State, 'timeoutSeconds'> {
-  const getShare = (minutes: readonly RequestCount[]) => getMedian(minutes.map(({ failed, total }) => failed / total));
-  const earlier = counts.filter(({ to }) => to <= brokenAt);
-  const usual = getShare(earlier);
-  const usualRate = usual === undefined ? 0 : Math.min(...earlier.map(({ total }) => total)) / periodSeconds;
-  return { usualShare: getUsualShare({ failed: usual ?? 0, total: 1 }), usualRate, wasActive: usual !== undefined };
+  // The fault can precede its alert by some minutes, which a median ignores.
+  const usual = getMedian(counts.filter(({ to }) => to <= brokenAt).map(({ failed, total }) => failed / total));
+  return { usualShare: getUsualShare({ failed: usual ?? 0, total: 1 }), wasActive: usual !== undefined };
 }
 
 /** Lists the minutes with requests. One that is incomplete can only show a failure. */

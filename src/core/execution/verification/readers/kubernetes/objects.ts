@@ -10,7 +10,6 @@ import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/work
 import { listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
-import { compareStrings } from '../../../../evidence/state/cluster-state.ts';
 import { asRecord, asRecords, parsePods } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import type { TargetState } from '../target-state.ts';
@@ -31,7 +30,8 @@ type ObjectCheck = (object: KubeObject, context: ObjectContext) => TargetState;
 
 const checksByKind = new Map<string, ObjectCheck>([
   ['Job', checkJob],
-  ['CronJob', checkCronJob],
+  // Its runs have an indicator of their own.
+  ['CronJob', () => passed],
   ['Rollout', checkArgoRollout],
   ['Service', checkService],
   ['Ingress', checkIngress],
@@ -64,7 +64,8 @@ const toUnknown = ({ source, reason }: { source: string; reason: string }): Targ
 const toCount = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
 const Conditions = z.array(Condition).catch([]);
-const getCondition = (object: KubeObject, type: string) =>
+/** Returns the condition of one type in an object's status. */
+export const getCondition = (object: KubeObject, type: string) =>
   Conditions.parse(asRecord(object.status).conditions).find((condition) => condition.type === type);
 
 function requireConditions(object: KubeObject, ...types: string[]): TargetState {
@@ -106,20 +107,6 @@ function checkJob(job: KubeObject, { startedAt }: ObjectContext): TargetState {
   const message = describe(job, `failed: ${failure.reason ?? 'no reason was reported'}`);
   // A Job that started before the fix may have used up its retries by then.
   return isSince(job.metadata.creationTimestamp, startedAt) ? { is: 'failed', message } : { is: 'waiting', message };
-}
-
-/** Only a completed run shows that a new job template works. */
-function checkCronJob(cronJob: KubeObject, context: ObjectContext): TargetState {
-  if (!context.hasNewRevision) return passed;
-  const jobs = context.clusterState.list('Job', cronJob.metadata.namespace);
-  if (jobs.is === 'unknown') return toUnknown(jobs);
-  const runs = jobs.objects
-    .filter((job) => getController(job)?.kind === 'CronJob' && getController(job)?.name === cronJob.metadata.name)
-    .filter((job) => isSince(job.metadata.creationTimestamp, context.startedAt))
-    .sort((a, b) => compareStrings(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''))
-    .map((job) => checkJob(job, context));
-  const finished = runs.findLast(({ is }) => is === 'passed' || is === 'failed');
-  return finished ?? runs[0] ?? waitFor(cronJob, 'has not run since the change');
 }
 
 function checkArgoRollout(rollout: KubeObject, context: ObjectContext): TargetState {

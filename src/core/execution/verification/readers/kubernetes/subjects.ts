@@ -61,6 +61,10 @@ const isRegenerated = ({ steps }: Plan, object: Target): boolean =>
   findGeneratorName(object) !== undefined &&
   steps.some((step) => step.type === 'git.change' && !createsObject(step) && isSameObject(step.ref, object));
 
+/** Whether the plan creates an object. */
+export const isCreated = (plan: Plan, object: Target): boolean =>
+  plan.steps.some((step) => createsObject(step) && isSameObject(step.ref, object));
+
 /** Finds the step that deletes an object which should not exist. That object must then stay away. */
 export const findDeletion = ({ steps }: Plan, object: Target): DeleteStep | undefined =>
   steps

@@ -10,7 +10,6 @@ import { describePendingDeletion } from '../../../../../contracts/kubernetes/dep
 import { Usage } from '../../../../../contracts/learning/episode.ts';
 import { type Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
-import { createsObject } from '../../../../../contracts/remediation/step.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { listReaders } from '../../../../diagnosis/changes/exposure.ts';
@@ -27,6 +26,7 @@ import { combineStates, recordState, type TargetReading, type TargetState } from
 import { expand, hasReadyPods, listInvolved, listNamedResources, resolveServices } from '../workloads.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
 import { findObject, findUnresolved, recordCause } from './cause.ts';
+import { Batch, captureBatch, isOutdated } from './jobs.ts';
 import {
   countReadyEndpoints,
   describeDegradedNeighbors,
@@ -42,8 +42,10 @@ import {
   findDeletion,
   findPlannedValue,
   getPlanNamespace,
+  isCreated,
   isStopped,
   listAffected,
+  listPlanObjects,
   listSubjects,
 } from './subjects.ts';
 import { checkWorkload } from './workload.ts';
@@ -60,6 +62,7 @@ const PlanBaseline = z.strictObject({
   subjects: z.array(Subject),
   /** The number of ready pods of each other workload in the target's namespace. */
   neighbors: z.record(z.string(), z.int()),
+  batch: Batch,
   usage: Usage.nullable().default(null),
   /** Set if the logs of related workloads did not show the finding. They then cannot show that it is gone either. */
   needsAllLogs: z.boolean().default(true),
@@ -105,10 +108,18 @@ export async function capturePlanBaseline(round: Round): Promise<Json> {
     return {
       own: objects.map((object) => captureSubject(plan, cluster, object)),
       neighbors,
+      batch: captureBatch(plan, cluster, [...listPlanObjects(plan), ...affected, ...listNamedResources(round)]),
       usage: measureUsage(cluster, plan.target),
     };
   });
-  const subjects = new Map([...own, ...reported].map((subject) => [toTargetKey(subject.object), subject]));
+  // A Job that has failed for good cannot become healthy, unless the plan creates it again.
+  const canRecover = ({ object }: Subject) =>
+    object.kind !== 'Job' ||
+    isCreated(plan, object) ||
+    !baseline.batch.outdated.some((job) => isSameObject(job, object));
+  const subjects = new Map(
+    [...own, ...reported].filter(canRecover).map((subject) => [toTargetKey(subject.object), subject]),
+  );
   return { ...baseline, subjects: [...subjects.values()], needsAllLogs: round.cluster.hasReadAllLogs() } as Json;
 }
 
@@ -127,9 +138,6 @@ function listUnhealthy(plan: Plan, cluster: ClusterState, resource: Resource): S
   const objects = workloads.length > 0 ? workloads.map(toTarget) : services.map(toTarget);
   return objects.map((object) => captureSubject(plan, cluster, object));
 }
-
-const isCreated = (plan: Plan, object: Target): boolean =>
-  plan.steps.some((step) => createsObject(step) && isSameObject(step.ref, object));
 
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
   if (!isLongRunning(object) || isCreated(plan, object) || findDeletion(plan, object)) return { object };
@@ -197,7 +205,7 @@ function readSubject(round: Round, clusterState: ClusterState, subject: Subject)
   const { startedAt, proposal, isBeforeFix } = round;
   const deletion = findDeletion(proposal.plan, object);
   if (deletion) return { object, state: checkDeletion(deletion, subject, clusterState), unresolved: undefined };
-  const unresolved = isBeforeFix ? undefined : findUnresolved(round, clusterState, object);
+  const unresolved = isBeforeFix || isOutdated(round, object) ? undefined : findUnresolved(round, clusterState, object);
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, object) };
   const state = baseline
     ? checkWorkload({
