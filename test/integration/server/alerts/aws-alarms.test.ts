@@ -605,8 +605,8 @@ test.each([
 
 test.each([
   ['recovered', 0],
-  ['escalated', 40],
-])('a raised timeout ends as %s if %i invocations a minute reach the new one', async (status, failures) => {
+  ['still_failing', 40],
+])('a raised timeout is %s if %i invocations a minute reach the new one', async (verdict, failures) => {
   const configuration = { FunctionArn: 'arn', Timeout: 400, MemorySize: 128 };
   let fixedAt = Infinity;
   const event = { timestamp: Date.parse('2026-03-01T08:00:00Z'), message: 'Task timed out after 400.00 seconds' };
@@ -642,7 +642,9 @@ test.each([
     expect((await server.send('POST', `/api/v1/${path}`, { as: 'owner', body })).status).toBeLessThan(300);
   await server.approve(undefined, { confirm: true });
   await server.sendAlarm('OK');
-  expect([(await server.finish()).status, configuration.Timeout]).toEqual([status, 800]);
+  await server.finish();
+  const { detail } = (await server.log(incident)).find(({ event }) => event === 'verification_completed') ?? {};
+  expect([detail?.verdict, configuration.Timeout]).toEqual([verdict, 800]);
 });
 
 test('a redrive is proposed although the first finding, an outage that has ended, has no fix', async () => {

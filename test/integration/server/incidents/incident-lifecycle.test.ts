@@ -34,10 +34,12 @@ test('withdraws the approval request when the alert resolves, and plans again wh
   const approve = (request: typeof first) =>
     server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const first = await server.approvalRequest();
+  server.demo.seed('demo-healthy');
   await server.resolve(cart);
   expect((await approve(first)).status).toBe(409);
   expect(await server.ports.workflows.status('remediation', first.remediation)).toBe('ended');
 
+  server.demo.seed('demo-memory');
   await server.fire(cart);
   await server.reach('waiting');
   await approve(await server.approvalRequest());

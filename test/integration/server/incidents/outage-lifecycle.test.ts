@@ -83,9 +83,10 @@ describe('a rejection', () => {
     await server.command(id, 'investigate');
     const offered = (await server.decideAll('rejected')).map(({ action }) => action.id);
     expect(offered.sort()).toEqual(actions);
+    expect(server.appliedCount(), 'only the test has written').toBe(1);
+    server.demo.seed('demo-healthy');
     await server.resolve(alert);
     expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
-    expect(server.appliedCount(), 'only the test has written').toBe(1);
   });
 
   test('is shown on the incident while the next fix waits', async () => {
@@ -150,6 +151,7 @@ describe('an alert that resolves around a rollback', () => {
     await server.resolve(search);
     await server.pass(120);
     expect((await server.incident()).status).not.toBe('closed');
+    server.demo.seed('demo-healthy');
     await server.pass(1700);
     expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
   });
@@ -171,7 +173,10 @@ test('a flapping alert must stay resolved for longer than its cycle before a fix
     await server.fire(cart);
     await server.until('a plan', () => findPendingApproval(server));
     await server.pass(300);
+    // The fault stays in the last cycle, so that the plan has something to fix.
+    if (cycle < 3) server.demo.seed('demo-healthy');
     await server.resolve(cart);
+    if (cycle < 3) server.demo.seed('demo-memory');
   }
   const resolvedAt = server.now();
   expect(await server.incident()).toMatchObject({ status: 'waiting', flapping: true });

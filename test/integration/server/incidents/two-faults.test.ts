@@ -136,7 +136,8 @@ test.for(['its checks end', 'the other has ended'])(
     const notifications = countNotifications();
     // Otherwise, the incident would recover once the other has ended.
     isReadable = !isOtherOver;
-    if (isOtherOver) await server.resolve(search);
+    const other = (await server.incidents()).find(({ id }) => id !== incident.id);
+    if (isOtherOver) await server.command(other?.id ?? '', 'close', { reason: 'It was fixed by hand.' });
     else server.advance(6 * 3600);
     await server.pass(120);
     await server.pass(900);
