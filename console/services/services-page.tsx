@@ -8,6 +8,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { Time, useNow } from '../components/time.tsx';
 import { EditButton, RunButton } from './actions.tsx';
+import { RequestQuerySection } from './request-queries.tsx';
 import { getRunPath, ServiceTable } from './service-table.tsx';
 
 const maxDelayMinutes = 5;
@@ -41,6 +42,7 @@ export function ServicesPage(): ReactNode {
           </SpaceBetween>
         )}
       </QueryContent>
+      <RequestQuerySection />
     </SpaceBetween>
   );
 }

@@ -10,6 +10,7 @@ import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';
 import { printReport } from '../output/probes.ts';
 import { printLine, printTable } from '../output/terminal.ts';
+import { requestQueriesCommand } from './request-queries.ts';
 
 const pollIntervalMs = 500;
 
@@ -80,6 +81,7 @@ export const servicesCommand = defineCommand({
         printLine(`Report: ${client.address}/services/${name}/runs/${report.id}`);
       },
     }),
+    requestQueriesCommand,
   ],
 });
 

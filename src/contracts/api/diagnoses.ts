@@ -3,9 +3,12 @@ import { AlertSource } from '../alerts/alert.ts';
 import { AlertCoverage } from '../alerts/coverage.ts';
 import { Webhook } from '../alerts/webhook.ts';
 import { Json } from '../common/json.ts';
+import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { DiagnosisRequest, Report } from '../diagnosis/report.ts';
+import { RequestPreview, RequestQueries } from '../probes/request-queries.ts';
+import { NamespaceName } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
 
@@ -63,6 +66,18 @@ export const PodSummary = z.strictObject({
 export type PodSummary = z.infer<typeof PodSummary>;
 nameSchema({ PodSummary }, 'The current status of a pod.');
 
+/** The workload or Service whose requests are counted. */
+export const PreviewRequestsRequest = z.strictObject({
+  /** It can be omitted if only one is connected. */
+  cluster: z.string().max(200).optional(),
+  /** The kind `Workload` stands for any workload or Service with the name. */
+  target: Resource.extend({ namespace: NamespaceName, name: z.string().min(1).max(253) }),
+  /** Defaults to the saved queries, if there are any. Null selects the metrics that Mendgate recognizes. */
+  requests: RequestQueries.nullish(),
+});
+export type PreviewRequestsRequest = z.infer<typeof PreviewRequestsRequest>;
+nameSchema({ PreviewRequestsRequest }, 'A workload or Service, and the queries to try for it.');
+
 /** Routes for on-demand diagnoses. */
 export const diagnosisRoutes = defineRoutes(
   'diagnoses',
@@ -88,6 +103,16 @@ export const diagnosisRoutes = defineRoutes(
       body: AlertCoverageRequest,
       idempotency: 'inherent',
       response: AlertCoverageList,
+    },
+    'preview-requests': {
+      endpoint: 'POST /api/v1/diagnoses/requests',
+      summary: 'Count the requests to a workload as verification would',
+      description: 'Nothing is stored. To save queries, add them to `verify` in the `probes` setting.',
+      access: { role: 'approver', scope: 'settings', projectMembers: true },
+      body: PreviewRequestsRequest,
+      idempotency: 'inherent',
+      response: RequestPreview,
+      errors: ['NotFound'],
     },
     'list-diagnoses': {
       endpoint: 'GET /api/v1/diagnoses',

@@ -235,7 +235,7 @@ export const settingDescriptions: Readonly<Record<SettingName, string>> = {
   recovery: 'Recovery criteria and verification periods.',
   diagnosis: 'Scope and limits of evidence collection.',
   guardrails: 'Limits on the changes that actions can make.',
-  probes: 'Limits of service probes, and probes that verify plans.',
+  probes: 'Limits of service probes, and the probes and request queries that verify plans.',
   guard: 'The command denylist, and rules for your own programs and SQL functions.',
   llm: 'LLM budgets, prices, agent limits and the model tier of each task.',
   prompts: 'The system prompt of each LLM task.',

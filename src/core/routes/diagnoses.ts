@@ -14,6 +14,7 @@ import {
 import { toDiagnosis } from '../diagnosis/result.ts';
 import { isReady, listContainers } from '../evidence/cluster/pods/pod-state.ts';
 import { attachHistory } from '../evidence/history/evidence.ts';
+import { previewRequests } from '../execution/request-queries/preview.ts';
 import { checkCoverage } from '../incidents/coverage.ts';
 import { suggestFixes } from '../planning/suggestions.ts';
 import { openWithSources } from '../platform/access/evidence-sources/attach.ts';
@@ -84,6 +85,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
     return { status: 201, body: report };
   },
   'check-alert-coverage': async (ports, { user, body }) => ok(await checkCoverage(ports, user.tenant, body.cursor)),
+  'preview-requests': async (ports, { user, body }) => ok(await previewRequests(ports, user, body)),
   'list-diagnoses': async ({ store }, { user, query }) => {
     const { limit, cursor } = query;
     const list = indexes.reports(user.tenant);

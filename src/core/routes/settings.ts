@@ -13,6 +13,7 @@ import {
   assertValidPolicy,
   reviewPolicy,
 } from '../approvals/policy-review/validate.ts';
+import { assertValidRequestQueries } from '../execution/request-queries/parse.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -73,6 +74,7 @@ export const settingHandlers = defineHandlers('settings', {
     if (policy) assertValidPolicy(policy);
     if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
     if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
+    if (name === 'probes') assertValidRequestQueries(settingSchemas.probes.parse(document));
     if (name === 'workflow') {
       const workflow = settingSchemas.workflow.parse(document);
       await assertChainChannels(store, tenant, workflow);

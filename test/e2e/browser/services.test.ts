@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { ProbeReport } from '../../../src/contracts/probes/report.ts';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { checkoutQueries, startCheckoutPrometheus } from '../../support/connectors/checkouts.ts';
 import { serve, setEnvironment } from '../../support/probes.ts';
 import { runCli } from '../../support/process/server-process.ts';
 import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
@@ -52,4 +53,36 @@ test('a manifest added in the console shows its status, history, screenshots and
   await incident.click();
   await page.getByText('Mendgate has no fix').first().waitFor({ timeout: 60_000 });
   await check(page, 'incident');
+});
+
+test('request queries are previewed and saved in the console and the CLI', async () => {
+  const server = await startDemoServer();
+  const run = (...args: string[]) => runCli(['--data', server.data, ...args]);
+  const { url } = await startCheckoutPrometheus(Math.round(Date.now() / 1000), [{ lost: [0.7, 0.7] }]);
+  await run(...'integrations set evidence-source metrics --type prometheus --option'.split(' '), `url=${url}`);
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  await page.getByRole('link', { name: 'Services' }).click();
+  await page.getByRole('button', { name: 'Check a workload' }).click();
+  const { totalQuery, errorQuery } = checkoutQueries;
+  const values = {
+    Namespace: 'shop',
+    'Workload or Service': 'cart',
+    'All requests': totalQuery,
+    'Failed requests': errorQuery,
+  };
+  for (const [name, value] of Object.entries(values)) await page.getByRole('textbox', { name }).fill(value);
+  await page.getByRole('button', { name: 'Preview' }).click();
+  await page.getByText('Now: 168 of 240 requests failed (70 %)').waitFor();
+  await check(page, 'request-preview');
+  await page.getByRole('button', { name: 'Save queries' }).click();
+  await page.getByRole('row', { name: /Workload shop\/cart/ }).waitFor();
+  await check(page, 'request-queries');
+
+  const tryQueries = (total: string) =>
+    run(...'services requests cart -n shop --save --error-query'.split(' '), errorQuery, '--total-query', total);
+  expect(await tryQueries('rate(typo[5m])')).toMatchObject({ code: 1, stdout: expect.stringContaining('not saved') });
+  const { stdout } = await tryQueries('rate(checkouts_total[5m])');
+  expect(stdout).toMatch(/outcome: lost, paid.*Saved the queries in version 2/s);
+  expect(JSON.parse((await run('config', 'get', 'probes')).stdout).document.verify).toHaveLength(1);
 });

@@ -10,6 +10,7 @@ const exemptions: Record<string, string[]> = {
     'check-alert-coverage',
     'check-edit',
     'open-link',
+    'preview-requests',
     'run-proposal',
     'search-knowledge',
     'simulate-reflection',

@@ -31,7 +31,11 @@ export function createPrometheusSignals(
       const items = signal === 'metrics' ? await readMetrics(runQuery, request) : await readCalls(runQuery);
       return items as SignalItem<typeof signal>[];
     },
-    countRequests: (request) => countRequests(openApi(endpoint, fetch, request.budget), request),
+    async countRequests(request) {
+      const api = openApi(endpoint, fetch, request.budget);
+      if (request.own === undefined) return countRequests(api, request);
+      return (await import('./requests/own-queries.ts')).countByQueries(api, request, request.own);
+    },
   };
 }
 

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import type { Change } from '../../../contracts/changes/change.ts';
-import { type Instant } from '../../../contracts/common/time.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
 import {
   type ClusterStateRecord,
@@ -187,7 +187,8 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     async countRequests(query) {
       const { cluster, settings } = await getContext();
       const counted = (cluster.evidenceSources ?? []).map(async (client) => {
-        const counters = await client.countRequests?.({ ...query, budget: settings.signals ?? signalBudget });
+        const own = query.own && client.isProjectSource ? { ...query.own, allowedNamespaces: undefined } : query.own;
+        const counters = await client.countRequests?.({ ...query, own, budget: settings.signals ?? signalBudget });
         return (counters ?? []).map((counter) => ({ ...counter, source: client.name }));
       });
       return (await Promise.all(counted)).flat();

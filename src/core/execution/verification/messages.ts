@@ -67,7 +67,7 @@ export function describeHealth(run: Run | undefined, trend: Course | undefined, 
   if (trend && (run === undefined || hasPassed(run)))
     return `${healthy} It is too early to confirm a recovery, because ${describeProblems([trend])}.`;
   if (run === undefined)
-    return `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address.`;
+    return `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address, or your own queries with \`mendgate services requests\`.`;
   const { course, seconds, requests, requiredSeconds, requiredRequests } = run;
   const need =
     requests < requiredRequests

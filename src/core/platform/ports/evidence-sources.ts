@@ -8,6 +8,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { DatabaseActivity, DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
 import type { EvidenceSourceType, StoredSource } from '../../../contracts/diagnosis/evidence-sources.ts';
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import type { RequestQueries, SeriesMatch } from '../../../contracts/probes/request-queries.ts';
 import type { ToolSpec } from './llm.ts';
 
 /** Replaces the secrets in cluster data with pseudonyms. */
@@ -176,7 +177,25 @@ export interface RequestsQuery {
   range: TimeRange;
   /** The wanted length of a slot. A source whose samples are further apart uses a multiple. */
   slotSeconds: number;
+  /** Replaces the metrics that the source recognizes. */
+  own?: OwnQueries | undefined;
   budget: SignalBudget;
+}
+
+/** A PromQL selector of counters, whose rise is multiplied by `sign`. */
+export interface CounterTerm {
+  selector: string;
+  sign: number;
+}
+
+/** The terms that each of a team's queries adds up. */
+export type CounterQueries = Record<keyof RequestQueries, CounterTerm[]>;
+
+/** A team's own queries. They give at most one counter, which has their name. */
+export interface OwnQueries extends CounterQueries {
+  name: string;
+  /** The only namespaces whose series they may read. */
+  allowedNamespaces?: readonly string[] | undefined;
 }
 
 /** The requests that one metric counts. Two counters may count the same requests, so they must not be added up. */
@@ -185,6 +204,10 @@ export interface RequestCounter {
   name: string;
   /** A time without requests has slots with a total of 0. A time without samples has no slots. */
   slots: RequestSlot[];
+  /** The series that were counted. */
+  matches?: SeriesMatch[] | undefined;
+  /** By how many the failures exceeded the requests. The slots count those as requests too. */
+  excessFailures?: number | undefined;
 }
 
 /** The requests to one route in one slot. Times are epoch seconds. */

@@ -220,6 +220,7 @@ test('every route returns its declared response, and every change is audited', a
   await call('get-evidence-source', source);
   await call('test-evidence-source', source);
   await call('check-alert-coverage', {}, { body: {} });
+  await call('preview-requests', {}, { body: { target: { kind: 'Workload', namespace: 'shop', name: 'cart' } } });
   await call('delete-evidence-source', source);
   const slack = await setUpSlack(server);
   const channel = { channel: 'ops' };

@@ -24,6 +24,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
   'They read, test or simulate.': [
     'create-diagnosis',
     'check-alert-coverage',
+    'preview-requests',
     'simulate-reflection',
     'simulate-policy',
     'replay-policy',

@@ -19,7 +19,7 @@ import {
 import { classifyStatus, type Labels } from './statuses.ts';
 
 /** Prometheus itself looks this far back for the latest sample of a series. */
-const lookbackSeconds = 300;
+export const lookbackSeconds = 300;
 const samplesPerMetric = 20;
 const maxMetrics = 6;
 
@@ -51,7 +51,10 @@ export async function countRequests(api: PrometheusApi, request: RequestsQuery):
       readIncrease(name, statusNames),
       histogram === undefined ? [] : readIncrease(histogram, ['le']),
     ]);
-    return { name, slots: toSlots(metric, step, counts, buckets) };
+    const series = samples
+      .filter(({ __name__ }) => __name__ === name)
+      .map(({ [reporterLabel]: _, ...labels }) => labels);
+    return { name, slots: toSlots(metric, step, counts, buckets), matches: [{ selector: name, series }] };
   }
   const metrics = findRequestMetrics(samples).filter(({ statusLabels }) => statusLabels.length > 0);
   return Promise.all(metrics.slice(0, maxMetrics).map(count));
@@ -67,13 +70,13 @@ function buildScope({ namespaceLabel, receiver }: Reporter, { namespace, workloa
   return `${namespaceLabel}=${JSON.stringify(namespace)},${receiver.label}=~${JSON.stringify(patterns[receiver.is])}`;
 }
 
-function toExactSelector(labels: Labels): string {
+export function toExactSelector(labels: Labels): string {
   const own = Object.entries(labels).filter(([name]) => name !== reporterLabel && /^\w+$/.test(name));
   return `{${own.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(',')}}`;
 }
 
 /** Returns the shortest multiple of `slotSeconds` that has a scrape. */
-function getStep(scrapes: PrometheusSeries | undefined, slotSeconds: number): number {
+export function getStep(scrapes: PrometheusSeries | undefined, slotSeconds: number): number {
   const times = scrapes?.values.map(([time]) => time) ?? [];
   const gaps = times.slice(1).map((time, index) => time - (times[index] ?? time));
   return slotSeconds * Math.max(1, Math.ceil(Math.round(gaps.length > 0 ? median(gaps) : 0) / slotSeconds));
@@ -84,7 +87,7 @@ function getStep(scrapes: PrometheusSeries | undefined, slotSeconds: number): nu
  * first failures of a process, with which their series begins. Here a series that is new or was reset counts from zero,
  * and one without a sample in this step or just before it has no result.
  */
-function buildIncrease(selector: string, step: number): string {
+export function buildIncrease(selector: string, step: number): string {
   const latest = `last_over_time(${selector}[${step}s])`;
   const getEarlier = (range: string) => `last_over_time(${selector}[${range}] offset ${step}s)`;
   return `${latest} - ${getEarlier(`${2 * step}s`)} >= 0 or (${latest} unless ${latest} >= ${getEarlier('1h')})`;

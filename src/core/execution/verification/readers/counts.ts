@@ -1,15 +1,16 @@
 // Measures requests as a metrics source counts them. Counts of a short slot do not lag as a rate over minutes does.
+
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { addSeconds } from '../../../../contracts/common/time.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
-import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { parseServices } from '../../../evidence/state/parse.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
+import type { OwnQueries } from '../../../platform/ports/evidence-sources.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
+import { findOwnQueries } from '../../request-queries/select.ts';
 import { measureRequests, slotSeconds } from '../slots.ts';
 import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
 import {
@@ -35,7 +36,7 @@ import {
   type RouteSlot,
 } from './route-counts.ts';
 import { findHealthChecks, type HealthChecks, toRoute } from './routes.ts';
-import { listReadyPods, listWatched } from './workloads.ts';
+import { listReadyPods, listServiceNames, listWatched } from './workloads.ts';
 
 /** A sample can reach its source this much later than its step. */
 const maxDelaySeconds = 120;
@@ -59,6 +60,7 @@ type Counted = Pick<Counter, 'source' | 'name'> & { slots: RouteSlot[] };
 
 /** A watched workload as it is now. */
 interface Workload extends WatchedWorkload {
+  own: OwnQueries | undefined;
   services: string[];
   checks: HealthChecks;
   isServing: boolean;
@@ -118,14 +120,13 @@ async function readWorkload(round: Round, watched: WatchedWorkload): Promise<Ind
   }
 }
 
-const inspectWorkload = (round: Round, watched: WatchedWorkload): Promise<Workload> =>
-  inspect(round, watched.object, (cluster, view) => {
-    const listed = cluster.list('Service', watched.object.namespace);
-    const services = (listed.is === 'found' ? parseServices(listed.objects).valid : [])
-      .filter((service) => view && selectsWorkload(service, view))
-      .map(({ metadata }) => metadata.name);
-    return { ...watched, services, checks: findHealthChecks(view), isServing: listReadyPods(view).length > 0 };
+async function inspectWorkload(round: Round, watched: WatchedWorkload): Promise<Workload> {
+  const own = await findOwnQueries(round, watched.object);
+  return inspect(round, watched.object, (cluster, view) => {
+    const services = view ? listServiceNames(cluster, view) : [];
+    return { ...watched, own, services, checks: findHealthChecks(view), isServing: listReadyPods(view).length > 0 };
   });
+}
 
 /** Measures the time before the fix for the counters that have no indicators yet. */
 async function readBefore(
@@ -253,7 +254,14 @@ async function count(round: Round, workload: Workload, period: Period, seconds =
   const { namespace = '', name } = workload.object;
   const toInstant = (time: number) => addSeconds(round.now, time - round.elapsedSeconds);
   const range = { from: toInstant(period.from), to: toInstant(period.to) };
-  const query = { namespace, workload: name, services: workload.services, range, slotSeconds: seconds };
+  const query = {
+    namespace,
+    workload: name,
+    services: workload.services,
+    range,
+    slotSeconds: seconds,
+    own: workload.own,
+  };
   return (await round.cluster.countRequests(query)).map(({ slots, ...counter }) => {
     const impossible = slots.find(({ total, failed }) => !(failed >= 0 && failed <= total && total < Infinity));
     if (impossible)

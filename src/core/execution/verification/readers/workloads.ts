@@ -164,6 +164,14 @@ export function resolveServices(cluster: ClusterState, { kind, namespace, name }
   );
 }
 
+/** Lists the names of the Services that select a workload. */
+export function listServiceNames(cluster: ClusterState, view: WorkloadView): string[] {
+  const listed = cluster.list('Service', view.namespace);
+  return (listed.is === 'found' ? parseServices(listed.objects).valid : [])
+    .filter((service) => selectsWorkload(service, view))
+    .map(({ metadata }) => metadata.name);
+}
+
 /** Lists the long-running workloads that a resource is, belongs to or routes to. */
 export function resolveWorkloads(cluster: ClusterState, resource: Resource): WorkloadView[] {
   const { kind, namespace, name } = resource;
