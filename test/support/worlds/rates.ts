@@ -42,9 +42,9 @@ export async function judgeWorld(world: World, responder: Responder): Promise<Re
   return { world, kind, verdict, seconds, isUndone, isWrong, answers };
 }
 
-/** Whether requests arrive before and after the fix, and a source counts them. */
-const areRequestsMeasured = ({ traffic, hasAccessLogs, metrics }: World): boolean =>
-  traffic !== 'none' && traffic !== 'stops' && (hasAccessLogs || metrics !== undefined);
+/** Whether requests arrive before and after the fix, and a source counts them, or Mendgate sends its own. */
+const areRequestsMeasured = ({ traffic, hasAccessLogs, hasAddress, metrics }: World): boolean =>
+  hasAddress || (traffic !== 'none' && traffic !== 'stops' && (hasAccessLogs || metrics !== undefined));
 
 function countVerdicts(results: readonly Result[]) {
   const count = (test: (result: Result) => boolean) => results.filter(test).length;

@@ -84,7 +84,7 @@ export async function runWorld(
   const { incident, proposal, alert } = buildIncident(world);
   const stored = { key: keys.alert(incident.tenant, incident.id, alert.id), rev: 1, value: alert };
   await ports.store.write([createItem(schemas.alert, stored.key, alert)]);
-  for (scene.now = -(world.approvalSeconds ?? 0); scene.now < 0; scene.now += jobSeconds)
+  for (scene.now = -world.approvalSeconds; scene.now < 0; scene.now += jobSeconds)
     await responder.whileWaiting?.(ports, proposal);
   scene.now = 0;
   const check = await responder(ports, incident, proposal);

@@ -51,9 +51,9 @@ export interface World {
   usualShare: number;
   hasAccessLogs: boolean;
   /** Set if an owner has configured an address of `web`. Mendgate's requests fail as those of users do. */
-  hasAddress?: boolean;
-  /** For how long the plan waits for its approval. Defaults to no time. */
-  approvalSeconds?: number;
+  hasAddress: boolean;
+  /** For how long the plan waits for its approval. */
+  approvalSeconds: number;
   metrics: { lagSeconds: number } | undefined;
   alert: { watches: 'requests' | 'pods'; lagSeconds: number } | undefined;
   outage: Outage | undefined;
@@ -109,6 +109,8 @@ export function generateWorld(seed: number, index: number): World {
       : undefined,
     secondOfMinute: random.below(60),
     seed: random.below(2 ** 32),
+    hasAddress: random.chance(0.25),
+    approvalSeconds: random.pick([0, 60, 180]),
   };
 }
 

@@ -31,6 +31,7 @@ test.each(['lambda', 'ecs'] as const)(
       fault: { symptom: 'requests', pattern: 'steady', share: 1, from: -300, to: never },
       fix: { effect: 'right', isRestore: true, strategy: 'RollingUpdate', readyAt: 2 },
       traffic: 'stops',
+      hasAddress: false,
     };
     let loadUsage = async (): Promise<ScanUsage | undefined> => undefined;
     const responder: Responder = (ports, incident, proposal) => {
