@@ -27,12 +27,12 @@ function hasLostPods(course: Course): boolean {
   return wasGood(course) || (before.length > 0 && getShare(spell.slice(-1)) >= getShare(before) + minUnhealthyRise);
 }
 
-/** Compares the present spell with the worst time before the fix, so that a burst or a growing fault is no harm. */
+/** Compares the present spell with the worst slots before the fix, so that a burst or a growing fault is no harm. */
 function failsMoreRequests({ before, spell }: Course): boolean {
-  const periods = before.map((_, index) => count(selectPeriod(before, index)));
-  const [worst] = periods.sort((a, b) => b.failed / b.total - a.failed / a.total || b.total - a.total);
+  const bad = before.filter(isBad);
+  const periods = bad.map((_, index) => count(selectPeriod(bad, index)));
   // Without any failure, all of the earlier requests speak for the earlier state.
-  const earlier = worst?.failed ? worst : count(before);
+  const [earlier = count(before)] = periods.sort((a, b) => b.failed / b.total - a.failed / a.total);
   return getChanceOfRise(earlier, count(spell)) < riseChance;
 }
 

@@ -8,6 +8,8 @@ import { isBad, listRuns, selectLastRun, sumFailures, sumSeconds, sumTotals } fr
 
 /** A fault that goes on pauses for as long as the rule asks once in this many times. */
 const odds = 100;
+/** A baseline that is too short to show a fault's pauses is taken to hide one of this many windows. */
+const unseenPauseWindows = 5;
 /** After this long, a fix that only looks healthy is no longer measured. */
 export const maxConfirmSeconds = 3600;
 
@@ -22,12 +24,8 @@ export interface Run {
 
 /** Lists the runs of the indicators that can confirm a recovery, with the one that should pass first at the start. */
 export function listRunsToConfirm(affected: readonly Course[], settings: RecoverySettings): Run[] {
-  const work = selectWork(affected);
-  // A short baseline shows no pauses, so those that the other indicators have shown apply to it.
-  const getPause = (course: Course) =>
-    Math.max(...(course.indicator.isBaselineShort ? work : [course]).map(({ before }) => getUnlikelyPause(before)));
-  return work
-    .map((course) => getRun(course, getPause(course), settings))
+  return selectWork(affected)
+    .map((course) => getRun(course, settings))
     .sort((a, b) => getRemainingSeconds(a) - getRemainingSeconds(b));
 }
 
@@ -43,16 +41,17 @@ export function selectWork(affected: readonly Course[]): Course[] {
 const hadMoreThanStrays = ({ before }: Course): boolean =>
   hasUnusualFailures({ total: sumTotals(before), failed: sumFailures(before) }, 0);
 
-function getRun(course: Course, pauseSeconds: number, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
-  const { indicator, after, relapses } = course;
+function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings): Run {
+  const { indicator, before, after, relapses } = course;
   const slots = selectSlots(selectLastRun(after, 'good'), indicator);
   // One slot of a coarse source can fall into a pause that its earlier slots could not show.
   const minSeconds = stabilityWindowSeconds + Math.max(0, (indicator.stepSeconds ?? 0) - slotSeconds);
+  const pauseSeconds = indicator.isBaselineShort ? unseenPauseWindows * stabilityWindowSeconds : 0;
   return {
     course,
     seconds: sumSeconds(slots),
     requests: sumTotals(slots),
-    requiredSeconds: 2 ** relapses * Math.max(minSeconds, pauseSeconds),
+    requiredSeconds: 2 ** relapses * Math.max(minSeconds, pauseSeconds, getUnlikelyPause(before)),
     requiredRequests: 2 ** relapses * (indicator.kind === 'requests' ? minRequests : 0),
   };
 }

@@ -80,7 +80,7 @@ describe('a fix is worse only if the harm is clear', () => {
     ['a caller begins to fail', 'worse at 45', [requests('333|.'), caller('...|3')]],
     ['they fail only for a moment', 'recovered at 90', [requests('111|XX.')]],
     ['chance can explain the rise', 'still_failing at 60', [requests('555|6555')]],
-    ['a burst is like the earlier ones', 'still_failing at 60', [requests('888......888......|8')]],
+    ['a burst is like the earlier ones', 'still_failing at 60', [requests('8......8......|8')]],
     ['the fault had been growing', 'still_failing at 60', [requests('111333888|8')]],
     ['no request was counted before', 'still_failing at 60', [requests('___|X')]],
   ]);
@@ -114,6 +114,7 @@ describe('only work that failed before the fix confirms a recovery', () => {
     ['the requests never failed', 'looks_healthy at 60', [pods('XXX|.'), requests('...|.')]],
     ['45 requests take a while', `${confirming} at 60, recovered at 675`, [requests('555|,')]],
     ['a probe cannot stand in for them', `${confirming} at 60, recovered at 675`, [requests('555|,'), probe('b|.')]],
+    ['their baseline was short', `${confirming} at 60, recovered at 300`, [requests('5|.', { isBaselineShort: true })]],
     ['one busy source is enough', 'recovered at 60', [requests('555|,'), caller('555|.')]],
     ['no more requests arrive', `${confirming} at 60, looks_healthy at 3600`, [requests('555|_')]],
     ['two spells were 30 seconds apart', `${confirming} at 60, recovered at 270`, [requests('55..55|.')]],
