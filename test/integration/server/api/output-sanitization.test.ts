@@ -141,7 +141,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
   });
   expect(decided.status).toBe(200);
   expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
-    status: 'recovered',
+    status: 'looks_healthy',
   });
   const after = await fetchAllRoutes(server, approvalRequest);
   expect(after.get('/api/v1/incidents/:incident')).toContain('"outcome":"done"');

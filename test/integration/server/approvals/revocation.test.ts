@@ -140,7 +140,7 @@ verification:
   }
 
   test.for([
-    [{ verdict: 'approved' }, ['promote', 'route'], /All checks passed/],
+    [{ verdict: 'approved' }, ['promote', 'route'], /The fault showed in/],
     [{ verdict: 'rejected' }, ['undo-fence'], /rolled back/],
   ] as const)('writes nothing while the kill switch is on, then follows %j', async ([answer, writes, reason]) => {
     const { server, question, listWrites, end } = await interrupt('fence', (server) => setSwitch(server, true));
@@ -238,15 +238,15 @@ test('signing a user out revokes their tokens although the clock has stepped bac
 });
 
 test('a step forward of the clock does not count as time in which the target was stable', async () => {
-  const server = await startLifecycleServer();
+  const server = await startLifecycleServer({ scenario: 'demo-revision' });
   const request = await server.openApprovalRequest();
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const path = `incidents/${request.incident}`;
   await server.until(
     'a passed check',
-    async () => JSON.stringify(await server.get(path)).match(/checks have passed/) ?? undefined,
+    async () => JSON.stringify(await server.get(path)).match(/Nothing has failed so far/) ?? undefined,
   );
   await server.pass(3600);
-  expect(JSON.stringify(await server.get(path))).toContain('passed for 10 s of 60 s');
-  await server.reach('recovered');
+  expect(JSON.stringify(await server.get(path))).toContain('A verdict is expected in 50 s');
+  await server.reach('looks_healthy');
 });

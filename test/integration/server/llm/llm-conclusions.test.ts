@@ -103,7 +103,7 @@ describe('a stopgap', () => {
     await server.decideNext('approved', undefined, { confirm: true });
     await server.until('the second write', async () => server.appliedCount() === 2 || undefined);
     const ended = await server.finish();
-    expect([getStatusName(ended), server.errors]).toEqual(['recovered', []]);
+    expect([getStatusName(ended), server.errors]).toEqual(['looks_healthy', []]);
     expect(ended.reason).toContain('The symptoms have stayed away since their mitigation');
   });
 });

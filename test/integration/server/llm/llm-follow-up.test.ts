@@ -211,9 +211,9 @@ describe('a plan of two steps', () => {
   };
 
   test.each([
-    ['128Mi', 'recovered', ['20', '128Mi']],
-    ['72Mi', 'escalated', ['5', '64Mi']],
-  ])('with a limit of %s ends %s, with both changes or neither', async (memoryLimit, status, values) => {
+    ['128Mi', 'looks_healthy'],
+    ['72Mi', 'escalated'],
+  ])('with a limit of %s ends %s, with both changes', async (memoryLimit, status) => {
     const plan = [
       patchStep('ConfigMap/cart', { path: 'data.POOL_SIZE', value: '20' }),
       ...(setMemory(memoryLimit).plan ?? []),
@@ -238,7 +238,7 @@ describe('a plan of two steps', () => {
     await server.until('both writes', async () => server.appliedCount() >= 2 || undefined);
     expect(await readValues()).toEqual(['20', memoryLimit]);
     expect(await server.finish()).toMatchObject({ status });
-    expect(await readValues()).toEqual(values);
+    expect(await readValues()).toEqual(['20', memoryLimit]);
     expect([(await getDetails(server)).approvalRequests.length, server.errors]).toEqual([1, []]);
   });
 });
@@ -308,7 +308,7 @@ test('after a fix has failed, the conversation continues with the result, and a 
   const server = await startWithModel({ answers: [setMemory('72Mi'), setMemory('72Mi'), setMemory('128Mi')] });
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('72Mi'));
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('128Mi'));
-  expect(server.getLastPrompt()).toContain('It ran and did not help');
+  expect(server.getLastPrompt()).toContain('It ran, and the service is still failing');
   expect(server.listInputs().map(({ turn }) => turn)).toEqual([0, 1, 2]);
   expect(await server.finish()).toMatchObject({ status: 'recovered' });
 });

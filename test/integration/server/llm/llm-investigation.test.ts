@@ -161,7 +161,10 @@ describe('plans', () => {
       (await server.getDetails()).remediations.find(({ outcome }) => outcome !== 'pending' && outcome !== 'refused'),
     );
     expect(server.appliedCount()).toBe(1);
-    expect(restart).toMatchObject({ outcome: 'unverified', reason: expect.stringContaining('Applied, not verified') });
+    expect(restart).toMatchObject({
+      outcome: 'kept',
+      reason: expect.stringMatching(/^Still failing: .*shop\/web failed/),
+    });
   });
 
   test('leaves a known cause to the rules, whose plan this policy auto-approves', async () => {

@@ -65,7 +65,7 @@ test('creates a new request for each chosen alternative and runs only the approv
   });
   tick(server);
   expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
-    status: 'recovered',
+    status: 'looks_healthy',
   });
   expect(server.appliedCount()).toBe(1);
   const approvals = await server.send('GET', `/api/v1/incidents/${first.incident}/approvals`, { as: 'vera' });
@@ -129,6 +129,6 @@ test.for(['demo-image', 'demo-revision'] as const)('a rule that approves rollbac
   });
   await server.deliver(server.alertPayload());
   expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
-    status: 'recovered',
+    status: 'looks_healthy',
   });
 });

@@ -114,7 +114,7 @@ describe('a plan with several steps', () => {
 });
 
 test.each([
-  ['approved', /^All checks passed/, 1],
+  ['approved', /no unusual failures/, 1],
   ['rejected', /rolled back\.$/, 2],
   ['ignored', /Nobody answered.*Still in effect/, 1],
 ])('asks instead of repeating a non-idempotent step whose response was lost: %s', async (answer, reason, writes) => {
@@ -142,7 +142,7 @@ test('leaves a rollout that does not end to a human', { tags: ['slow'] }, async 
   const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
   await server.demo.cluster('executor').patch(cart, [{ op: 'replace', path: '/spec/replicas', value: 1 }], kubectl);
   const { body } = await server.send('GET', `/api/v1/incidents/${(await finish(server)).id}`, { as: 'ada' });
-  expect(IncidentDetails.parse(body).overview.next.text).toMatch(/not verified: .*scaled down.*Still in effect/);
+  expect(IncidentDetails.parse(body).remediations[0]?.reason).toMatch(/^Still failing: .*scaled down.*Still in effect/);
   expect(listWrites(server)).toHaveLength(1);
 });
 
@@ -164,7 +164,7 @@ test.each([
     await decide(server, request);
     await server.until('a stable workload', async () => {
       const { bytes } = await server.send('GET', `/api/v1/incidents/${request.incident}`, { as: 'ada' });
-      return /Checks pass; the alert .* is still firing in Prometheus Alertmanager/.test(`${bytes}`) || undefined;
+      return /No verdict yet: the alert .* is still firing in Prometheus Alertmanager/.test(`${bytes}`) || undefined;
     });
     if (resolves) await server.deliver(resolvePayload(alert, server.now()));
     expect(await finish(server)).toMatchObject({ status });
@@ -173,15 +173,15 @@ test.each([
 );
 
 test('two plans that change the same object run one after the other', { tags: ['slow'] }, async () => {
-  const labelWeb: StepEditor = async (steps, cluster) => {
-    const web = await cluster.get({ kind: 'Service', namespace: 'shop', name: 'web' });
+  const labelSearch: StepEditor = async (steps, cluster) => {
+    const search = await cluster.get({ kind: 'Service', namespace: 'shop', name: 'search' });
     const change =
       steps[0]?.ref.namespace === 'shop'
         ? { path: '/metadata/labels/tier', after: 'front' }
         : { path: '/spec/ports/0/name', before: 'http', after: 'web' };
-    return web === undefined ? [] : [...steps, buildPatchStep(web, [change], { source: 'state' })];
+    return search === undefined ? [] : [...steps, buildPatchStep(search, [change], { source: 'state' })];
   };
-  const server = await startTestServer({ config: checkRarely, wrapPorts: (ports) => withSteps(ports, labelWeb) });
+  const server = await startTestServer({ config: checkRarely, wrapPorts: (ports) => withSteps(ports, labelSearch) });
   const other = { ...scenarios['demo-memory'], namespace: 'outlet' };
   server.demo.seed(other);
   await server.deliver(server.demo.buildAlert(other, server.now()));
@@ -252,7 +252,7 @@ test('asks for a value, asks again if it is rejected, and needs approval of the 
   expectProblem(await decide(server, { ...request, planHash }), 412, 'PreconditionFailed');
   expect(listWrites(server)).toEqual([]);
   await decide(server, request);
-  expect(await finish(server)).toMatchObject({ status: 'recovered' });
+  expect(await finish(server)).toMatchObject({ status: 'looks_healthy' });
 });
 
 test.each([

@@ -35,6 +35,6 @@ test('a fix that is requested for a pod runs only after approval', async () => {
   const { incident, proposal } = await server.nextRequest();
   expect((await server.send('POST', `/api/v1/proposals/${incident}.${proposal}/run`, { as: 'ada' })).status).toBe(403);
   expect(server.appliedCount()).toBe(0);
-  await server.finish('unverified');
+  await server.finish('kept');
   expect(server.appliedCount()).toBe(1);
 });

@@ -253,7 +253,7 @@ describe('a command whose effect Mendgate cannot see', () => {
   });
 
   test.for([
-    ['no credit if the fault had ended before it was taken', false],
+    ['no credit for a recovery if the fault had ended before it was taken', false],
     ['credit if the fault ended after it was taken', true],
   ] as const)('gets %s', async ([_, isTakenFirst]) => {
     const server = await startUserStepServer({ wrapPorts: withCommand });
@@ -267,7 +267,7 @@ describe('a command whose effect Mendgate cannot see', () => {
     await server.report(request, 'ada');
     await server.untilEnded();
     const [episode] = await loadEpisodes(server.ports.store, tenant, request.incident);
-    expect(episode?.outcome).toBe(isTakenFirst ? 'success' : 'unknown');
+    expect(episode?.outcome).toBe(isTakenFirst ? 'success' : 'looks_healthy');
   });
 
   test('can still be reported after it has resolved the alert', async () => {
