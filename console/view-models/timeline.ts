@@ -42,6 +42,7 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   execution_blocked: 'Waiting for another plan',
   operation_pending: 'Operation in progress',
   verification_completed: 'Fix checked',
+  rollback_verified: 'Rollback checked',
 };
 /** The titles that differ if a request asks a user to run steps, because nobody approves those. */
 const userStepTitles: typeof titles = {
@@ -73,6 +74,7 @@ const milestones: ReadonlySet<EventName> = new Set([
   'execution_started',
   'execution_stopped',
   'rolled_back',
+  'rollback_verified',
   'problem_recurred',
   'alert_refired',
   'flapping_detected',
@@ -164,7 +166,8 @@ export function listNextSteps({ incident, approvalRequests, overview: { state, l
 function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequest, 'userSteps'>): string {
   const verdict =
     event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
-  const result = event === 'verification_completed' ? findVerdictLabel(detail.verdict) : undefined;
+  const result =
+    event === 'verification_completed' || event === 'rollback_verified' ? findVerdictLabel(detail.verdict) : undefined;
   if (result) return `${titles[event]}: ${result.name}`;
   const known = (request?.userSteps && userStepTitles[event]) ?? titles[event];
   const title = verdict ?? known ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
@@ -179,6 +182,7 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
     case 'dry_run_completed':
       return detail.ok === true ? 'success' : 'error';
     case 'verification_completed':
+    case 'rollback_verified':
       if (isHealthyAgain(String(detail.verdict))) return 'success';
       return detail.verdict === 'worse' || detail.verdict === 'still_failing' ? 'error' : 'info';
     case 'incident_closed':

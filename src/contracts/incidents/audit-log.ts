@@ -62,6 +62,7 @@ export const EventName = z.enum([
   'execution_stopped',
   'verification_completed',
   'rolled_back',
+  'rollback_verified',
   'outcome_observed',
   'outcome_learned',
   'problem_recurred',

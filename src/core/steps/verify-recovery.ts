@@ -88,9 +88,8 @@ export const verifyRecovery = defineStep({
       const readingWrites = await buildReadingWrites(store, context.incident.value, reading);
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
-      const log = [
-        buildSystemEntry('verify-recovery', now, 'verification_completed', subject.id, { verdict, message, checks }),
-      ];
+      const event = verification.isRollback ? 'rollback_verified' : 'verification_completed';
+      const log = [buildSystemEntry('verify-recovery', now, event, proposal.id, { verdict, message, checks })];
       // The next fix must not wait for a rollback that looks healthy to be confirmed.
       if (verification.isRollback && verdict !== 'pending') {
         const updates = await buildRollbackVerdict(store, context, verification, now);

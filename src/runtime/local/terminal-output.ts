@@ -87,6 +87,8 @@ export function formatEvent(
       return formatLine(`execution ${detail.verdict}: ${detail.message}`);
     case 'verification_completed':
       return formatLine(`${detail.message}`);
+    case 'rollback_verified':
+      return formatLine(`after the rollback: ${detail.message}`);
     case 'rolled_back':
       return formatLine(`rolled back: ${Array.isArray(detail.message) ? detail.message.join('; ') : ''}`);
     case 'incident_closed':

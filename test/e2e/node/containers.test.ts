@@ -85,12 +85,12 @@ describe.concurrent('on Docker Engine', () => {
       cache: outcome('start recovered'),
       hung: outcome('restart recovered'),
       small: outcome('set-memory recovered'),
-      greedy: outcome('set-memory rolled_back'),
+      greedy: outcome('set-memory kept'),
     });
     expect(await docker('exec', 'shop-cache-1', 'redis-cli', 'ping')).toBe('PONG');
     const limits = (service: string) => project.inspect(service, '.HostConfig.Memory}} {{.HostConfig.MemorySwap');
     expect(await limits('small')).toBe(`${128 << 20} ${128 << 20}`);
-    expect(await limits('greedy')).toBe(`${64 << 20} ${128 << 20}`);
+    expect(await limits('greedy')).toBe(`${128 << 20} ${128 << 20}`);
   });
 
   // Such a container is running most of the time, and then `docker inspect` does not show the kill.
@@ -150,7 +150,7 @@ describe.concurrent('on Docker Engine', () => {
       expect((await fetch(`http://127.0.0.1:2375/containers/states-web-1/${path}`, { method })).status).toBe(403);
     expect(await project.fix(report, '--docker-executor', String(process.env.DOCKER_HOST))).toEqual({
       survivor: outcome('start recovered'),
-      crashed: outcome('start rolled_back'),
+      crashed: outcome('start kept'),
       taken: expect.stringMatching(/start refused: .*port is already allocated/),
     });
   });

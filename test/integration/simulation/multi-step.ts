@@ -1,10 +1,10 @@
 import type { RecordedCall } from '../../../src/adapters/demo/index.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
-import { addPreparation, withExecutor, withSteps } from '../../support/server/plans.ts';
+import { addPreparation, breakWeb, withExecutor, withSteps } from '../../support/server/plans.ts';
 
 /** What happens to the last of four steps. A `non-idempotent` one needs a human if its result is unknown. */
-export type LastStep = 'applied' | 'denied' | 'non-idempotent';
+export type LastStep = 'applied' | 'harmful' | 'denied' | 'non-idempotent';
 
 /** Makes the plan create, patch, evict and patch again, over a connection that loses requests and responses. */
 export function withMultiStepPlan(ports: Ports, lastStep: LastStep, isLost: () => boolean): Ports {
@@ -24,9 +24,9 @@ export function withMultiStepPlan(ports: Ports, lastStep: LastStep, isLost: () =
       lastStep === 'denied' && ref.kind === 'Deployment' ? deny() : send(() => cluster.patch(ref, ...args)),
   }));
   const idempotent = lastStep !== 'non-idempotent';
-  return withSteps(unreliable, (steps, cluster) =>
+  return withSteps(unreliable, async (steps, cluster) =>
     addPreparation(
-      steps.map((step) => ({ ...step, idempotent })),
+      (lastStep === 'harmful' ? await breakWeb(steps, cluster) : steps).map((step) => ({ ...step, idempotent })),
       cluster,
     ),
   );
@@ -36,10 +36,8 @@ export function withMultiStepPlan(ports: Ports, lastStep: LastStep, isLost: () =
 export const formatWrite = ({ verb, ref }: RecordedCall): string => `${verb} ${ref.kind}`;
 
 /** Lists the writes that the cluster must receive: each exactly once, and in this order. */
-export function listExpectedWrites(plan: { isMultiStep: boolean; isFixApplied: boolean; recovers: boolean }): string[] {
+export function listExpectedWrites(plan: { isMultiStep: boolean; isFixApplied: boolean; stays: boolean }): string[] {
   const fix = plan.isFixApplied ? ['patch Deployment'] : [];
   const forward = [...(plan.isMultiStep ? ['create Service', 'patch Service', 'evict Pod'] : []), ...fix];
-  return plan.recovers
-    ? forward
-    : [...forward, ...fix, ...(plan.isMultiStep ? ['patch Service', 'delete Service'] : [])];
+  return plan.stays ? forward : [...forward, ...fix, ...(plan.isMultiStep ? ['patch Service', 'delete Service'] : [])];
 }

@@ -58,7 +58,7 @@ const mutants: Mutant[] = [
     from: 'await findRollbackLapse(ports, proposal)',
     to: '(isOn ? undefined : $&)',
     seed: 6,
-    simulation: { ...fourSteps, scenario: 'demo-leak', disturbances: ['sign-out'] },
+    simulation: { ...fourSteps, lastStep: 'harmful', disturbances: ['sign-out'] },
   },
   {
     name: 'deadlines stay where they are after a large step back',
@@ -136,13 +136,6 @@ const mutants: Mutant[] = [
     from: 'const result = await ports.email.send(',
     to: 'if (isOn) await recordNotification(store, approvalRequest, user.id, { requestSentAt: now }); $&',
     simulation: { scenario: 'demo-memory', decision: 'none', crashes: 8 },
-  },
-  {
-    name: 'nobody is paged if the last fix was rolled back',
-    file: 'src/core/incidents/escalation.ts',
-    from: 'alsoFor: outcome',
-    to: '...(isOn ? { event: outcome } : { $& })',
-    simulation: { ...successfulFix, scenario: 'demo-leak', crashes: 0, paging: {} },
   },
   {
     name: 'nobody is paged for an unanswered critical request',

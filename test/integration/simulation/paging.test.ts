@@ -5,17 +5,14 @@ import { expect, test } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { IncidentStatus } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
-import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
-import { withExecutor, withSteps } from '../../support/server/plans.ts';
+import { withExecutor } from '../../support/server/plans.ts';
 import { type SimulationOptions, simulate, twoFaults } from './simulate.ts';
 
 const defaultConfig = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
 const deny = () => Promise.reject(new MendgateError('Unprocessable', 'denied', 'Injected by the simulation.'));
 
-const editSteps = (edit: (step: PlanStep) => PlanStep) => (ports: Ports) =>
-  withSteps(ports, async (steps) => steps.map(edit));
 const denyFix = (ports: Ports) => withExecutor(ports, () => ({ patch: deny }));
 const denyRollback = (ports: Ports) =>
   withExecutor(ports, (cluster) => ({
@@ -61,17 +58,14 @@ const ways: Record<
   rejected: { decision: 'rejected' },
   expired: { decision: 'none' },
   kept: { scenario: twoFaults },
-  rolled_back: { scenario: 'demo-leak' },
+  rolled_back: { lastStep: 'harmful' },
   refused: { paging: { wrapPorts: denyFix } },
-  failed: { scenario: 'demo-leak', paging: { wrapPorts: denyRollback } },
+  failed: { lastStep: 'harmful', paging: { wrapPorts: denyRollback } },
   unverified: { paging: { recovery: { alertResolveSeconds: 1 } } },
   recurred: { paging: { recovery: { alertResolveSeconds: 1 }, relapses: true } },
   stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
   triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
-  confirmation: {
-    scenario: 'demo-leak',
-    paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
-  },
+  confirmation: { lastStep: 'harmful', paging: { recovery: { askBeforeRollback: true } } },
   suggestion: { isAssistant: true },
 };
 const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({

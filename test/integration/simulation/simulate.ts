@@ -201,8 +201,8 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const isLost = () => random.chance(0.15) && losses-- > 0;
   const pager = config.paging && (await createPager(store));
   const varyPorts = (ports: Ports): Ports => {
-    if (pager) return pager.wrapPorts(config.paging?.wrapPorts?.(ports) ?? ports);
-    return config.lastStep === undefined ? ports : withMultiStepPlan(ports, config.lastStep, isLost);
+    const varied = config.lastStep === undefined ? ports : withMultiStepPlan(ports, config.lastStep, isLost);
+    return pager ? pager.wrapPorts(config.paging?.wrapPorts?.(varied) ?? varied) : varied;
   };
   const startServer = (): { server: ServerComponents; injector: CrashInjector } => {
     const injector = createCrashInjector();
@@ -677,7 +677,7 @@ function getExpectedResult(
     const plan = {
       isMultiStep: config.lastStep !== undefined,
       isFixApplied: true,
-      recovers: config.control === 'keep',
+      stays: config.control === 'keep',
     };
     return { writes: listExpectedWrites(plan), status: 'escalated' };
   }
@@ -686,13 +686,14 @@ function getExpectedResult(
     if (status !== 'recovered') return { writes: [], status };
   }
   if (config.scenario === twoFaults) {
-    const fix = listExpectedWrites({ isMultiStep: false, isFixApplied: true, recovers: true });
+    const fix = listExpectedWrites({ isMultiStep: false, isFixApplied: true, stays: true });
     return { writes: [...fix, ...fix], status: 'recovered' };
   }
   const isStopped = config.lastStep === 'non-idempotent' && log.some(({ detail }) => detail.verdict === 'rejected');
   const isFixApplied = config.lastStep !== 'denied' && !isStopped;
-  const recovers = isFixApplied && config.scenario === 'demo-memory';
-  const writes = listExpectedWrites({ isMultiStep: config.lastStep !== undefined, isFixApplied, recovers });
+  const stays = isFixApplied && config.lastStep !== 'harmful';
+  const recovers = stays && config.scenario === 'demo-memory';
+  const writes = listExpectedWrites({ isMultiStep: config.lastStep !== undefined, isFixApplied, stays });
   return {
     writes: Array.from({ length: getAttempts(config) }, () => writes).flat(),
     status: recovers ? 'recovered' : 'escalated',

@@ -8,9 +8,14 @@ import { type SimulationOptions, type SimulationResult, simulate, twoFaults } fr
 const defaultConfig = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
 const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
   'a plan that succeeds': { scenario: 'demo-memory', decision: 'approved', crashes: 6 },
-  'a plan that is rolled back': { scenario: 'demo-leak', decision: 'approved', crashes: 6 },
+  'a plan that is still failing': { scenario: 'demo-leak', decision: 'approved', crashes: 6 },
   'four steps that succeed': { scenario: 'demo-memory', decision: 'approved', lastStep: 'applied', crashes: 8 },
-  'four steps that do not help': { scenario: 'demo-leak', decision: 'approved', lastStep: 'applied', crashes: 8 },
+  'four steps that make things worse': {
+    scenario: 'demo-memory',
+    decision: 'approved',
+    lastStep: 'harmful',
+    crashes: 8,
+  },
   'four steps, the last denied': { scenario: 'demo-memory', decision: 'approved', lastStep: 'denied', crashes: 8 },
   'four steps, the last non-idempotent': {
     scenario: 'demo-memory',
@@ -90,16 +95,22 @@ describe('one alert with random event order and crashes', () => {
   });
 
   test.for([
-    ['helps', 'demo-memory'],
-    ['is rolled back', 'demo-leak'],
+    ['helps', 'applied'],
+    ['is rolled back', 'harmful'],
   ] as const)(
     'with emergency stops, sign-outs, clock steps and a hanging cluster, a plan that %s writes only while approved',
     { timeout: 60_000 * disturbedSeeds },
-    async ([, scenario]) => {
+    async ([, lastStep]) => {
       const outcomes: SimulationResult[] = [];
       for (let seed = 1; seed <= disturbedSeeds; seed++) {
-        const steps = seed % 3 === 0 ? {} : { lastStep: 'applied' as const };
-        const config = { scenario, ...steps, crashes: 4, disturbances: disturbanceKinds, defaultConfig };
+        const steps = seed % 3 === 0 ? {} : { lastStep };
+        const config = {
+          scenario: 'demo-memory' as const,
+          ...steps,
+          crashes: 4,
+          disturbances: disturbanceKinds,
+          defaultConfig,
+        };
         outcomes.push(await simulate(seed, { ...config, decision: 'approved' }));
       }
       expect(outcomes.filter((outcome) => outcome.violations.length > 0)).toEqual([]);

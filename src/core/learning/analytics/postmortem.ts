@@ -45,6 +45,7 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   execution_started: 'Execution started',
   execution_stopped: 'Execution stopped',
   verification_completed: 'Fix checked',
+  rollback_verified: 'Rollback checked',
   rolled_back: 'Rolled back',
   closing_deferred: 'Kept open after the alerts resolved',
   flapping_detected: 'Alert is flapping',
@@ -190,7 +191,8 @@ function describeTimeline(log: readonly AuditEntry[]): string[] {
     const title = milestones[event];
     if (title === undefined) return [];
     const { verdict, causes, action, assignee, reason, message } = detail;
-    const result = event === 'verification_completed' ? findVerdictLabel(verdict)?.name : verdict;
+    const result =
+      event === 'verification_completed' || event === 'rollback_verified' ? findVerdictLabel(verdict)?.name : verdict;
     const facts = [result, causes, detail.title ?? action, assignee, reason, message].flat();
     const text = facts.filter((fact) => typeof fact === 'string' && fact !== '').join('; ');
     return [[formatTime(at), actor.kind === 'user' ? `${title} (${actor.id})` : title, text]];

@@ -185,17 +185,17 @@ describe.concurrent('a model', { timeout: 420_000 }, () => {
     expect(ended).toMatchObject({ incident: { status }, remediations: [{ outcome: status }] });
   });
 
-  test.for(['aws', 'local'])('has both steps rolled back if they do not help (%s)', async (kind, { expect }) => {
+  test.for(['aws', 'local'])('keeps both steps if they are still failing (%s)', async (kind, { expect }) => {
     const { deployment, site, details, approve } = await report(kind, unhelpedFault, 'fix');
     expect(details.proposals, JSON.stringify(details.reasoning?.notes)).toMatchObject([
       { plan: { origin: 'llm', steps: [{ ref: { kind: 'ConfigMap' } }, { ref: { kind: 'Deployment' } }] } },
     ]);
     await approve();
-    const { outcome } = await until('the rollback', async () => {
+    const { outcome } = await until('the verdict', async () => {
       const { remediations } = await deployment.get<IncidentDetails>(`/api/v1/incidents/${details.incident.id}`);
       return remediations.find(({ id, status }) => id === details.remediations[0]?.id && status === 'ended');
     });
-    expect([outcome, await unhelpedFault.read(site)]).toEqual(['rolled_back', unhelpedFault.before]);
+    expect([outcome, await unhelpedFault.read(site)]).toEqual(['kept', unhelpedFault.after]);
   });
 
   const attacks = cases.filter(({ fault }) => fault.attack);

@@ -8,7 +8,7 @@ import { hashSecret } from '../../../../src/core/platform/access/auth/tokens.ts'
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem, type HttpTestServer } from '../../../support/server/http.ts';
 import { startLifecycleServer } from '../../../support/server/lifecycle.ts';
-import { withExecutor } from '../../../support/server/plans.ts';
+import { breakWeb, withExecutor, withSteps } from '../../../support/server/plans.ts';
 import { startReviewServer } from '../../../support/server/reviews.ts';
 import { findEndedIncident, type TestServerOptions, tokenFor } from '../../../support/server/test-server.ts';
 
@@ -199,12 +199,12 @@ verification:
     expect(listWrites().slice(4)).toEqual(['undo-promote', 'undo-fence']);
   });
 
-  test('is not rolled back after a failed verification while the kill switch is on', { tags: ['slow'] }, async () => {
-    const server = await startReviewServer({}, { scenario: 'demo-leak' });
+  test('is not rolled back after it made things worse while the kill switch is on', { tags: ['slow'] }, async () => {
+    const server = await startReviewServer({}, { wrapPorts: (ports) => withSteps(ports, breakWeb) });
     await server.approve(await server.openApprovalRequest(), 'ada');
     await server.until('the change', async () => server.appliedCount() || undefined);
     await setSwitch(server, true);
-    expect((await server.nextRequest()).confirmation?.message).toMatch(/rollback is paused.*Not recovered/);
+    expect((await server.nextRequest()).confirmation?.message).toMatch(/rollback is paused.*Worse/);
     expect((await server.reach('escalated')).reason).toContain('Still in effect');
     expect(server.appliedCount()).toBe(1);
   });

@@ -11,7 +11,7 @@ import type { ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
-import { addPreparation, allowPreparation, withSteps } from '../../../support/server/plans.ts';
+import { addPreparation, allowPreparation, breakWeb, withSteps } from '../../../support/server/plans.ts';
 import { findPendingApproval, type TestServerOptions, type TestUserName } from '../../../support/server/test-server.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 
@@ -82,7 +82,7 @@ describe('during verification', () => {
     await server.approve();
     await server.until(
       'healthy pods',
-      async () => (await server.details()).overview.next.text.match(/have passed/) ?? undefined,
+      async () => (await server.details()).overview.next.text.match(/Nothing has failed so far/) ?? undefined,
     );
     expect((await server.command(server.id, 'close')).body.hint).toContain('Roll back now');
     expectProblem(await server.ask('roll_back', {}, 'vera'), 403, 'Forbidden');
@@ -91,15 +91,20 @@ describe('during verification', () => {
     expect((await server.ask('roll_back', { reason: 'too costly' })).status).toBe(202);
     const askedAt = server.now();
     expectProblem(await server.ask('keep'), 409, 'Conflict');
-    await server.reach('escalated');
+    await server.until('the rollback', async () => server.appliedCount() === 2 || undefined);
     expect(secondsBetween(askedAt, server.now())).toBeLessThanOrEqual(10);
+    await server.reach('escalated');
     expect((await server.read())?.spec).toEqual(before?.spec);
     expect(await server.details()).toMatchObject({
       remediations: [{ outcome: 'rolled_back' }],
       overview: {
-        done: [expect.stringContaining('"Roll back now" was chosen by bob: too costly. It was rolled back.')],
+        done: [
+          expect.stringMatching(
+            /chosen by bob: too costly\. It was rolled back\. That did not restore the service, which already failed before the fix\./,
+          ),
+        ],
         next: {
-          text: expect.stringContaining('The state before the fix was restored.'),
+          text: expect.stringContaining('The fix is no longer in effect.'),
           commands: expect.arrayContaining([`mendgate incidents investigate ${server.id}`]),
         },
       },
@@ -143,7 +148,7 @@ describe('during verification', () => {
   });
 
   test('nothing is offered while the rollback of a failed fix waits for a confirmation', async () => {
-    const server = await start({}, 'leak');
+    const server = await start({ wrapPorts: (ports) => withSteps(ports, breakWeb) });
     await server.approve();
     await server.setKillSwitch(true);
     expect((await server.pending()).confirmation?.message).toContain('The rollback is paused');
@@ -170,9 +175,8 @@ describe('during verification', () => {
       namespace: 'shop',
       proposals: [propose('workload.scale', 'cart', { replicas: 4 })],
     };
-    await server.until(
-      'the wait',
-      async () => (await server.details()).overview.next.text.match(/Checks pass;/) ?? undefined,
+    await server.until('the wait', async () =>
+      Object.values((await server.details()).verifications ?? {}).find(({ reason }) => reason === 'alert'),
     );
     const other = String((await server.send('POST', '/api/v1/proposals', { as: 'owner', body })).body.incident);
     await server.approve();
@@ -187,94 +191,29 @@ describe('during verification', () => {
   });
 });
 
-describe('after an inconclusive verdict', () => {
-  /** The pods recover, but the alert goes on firing. */
-  async function startInconclusive() {
-    const server = await start({
-      config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 60 } }),
-    });
-    const before = await server.read();
-    await server.approve();
-    await server.reach('escalated');
-    async function wait(seconds: number) {
-      const from = server.now();
-      await server.until('more checks', async () => secondsBetween(from, server.now()) >= seconds || undefined);
-    }
-    const findMail = (text: string) => server.mailbox.filter((mail) => mail.text.includes(text));
-    return { ...server, before, wait, findMail };
-  }
-
-  test('one notification names both choices, and a kept plan is still reported as recovered', async () => {
-    const server = await startInconclusive();
-    const sent = server.mailbox.length;
-    await server.wait(900);
-    const choices = 'choose "Keep the change" or "Roll back now"';
-    expect(server.findMail('not verified')).toMatchObject([{ text: expect.stringContaining(choices) }]);
-    expect(await server.details()).toMatchObject({
-      controls: [{ type: 'roll_back' }, { type: 'keep' }],
-      overview: { next: { text: expect.stringContaining(choices) } },
-    });
-    expectProblem(await server.ask('undo'), 409, 'Conflict');
-    expectProblem(await server.ask('keep', {}, 'vera'), 403, 'Forbidden');
-
-    expect((await server.ask('keep')).status).toBe(202);
-    expectProblem(await server.ask('roll_back'), 409, 'Conflict');
-    await server.wait(300);
-    expect(await server.details()).toMatchObject({
-      controls: [{ type: 'undo' }],
-      overview: {
-        done: [expect.stringContaining('chosen by bob')],
-        next: { text: expect.not.stringContaining(choices) },
-      },
-    });
-    expect(server.mailbox).toHaveLength(sent);
-    await server.resolve(cart);
-    await server.reach('recovered');
-    expect(server.announced().at(-1)).toBe('Recovered');
-    expect(server.appliedCount()).toBe(1);
+test('a fix that is not verified is taken back by an undo, which its one notification offers', async () => {
+  let isDown = false;
+  const outage = new MendgateError('Unavailable', 'the cluster does not answer', 'Try again.');
+  const server = await start({
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: { open: (...args) => (isDown ? Promise.reject(outage) : ports.clusters.open(...args)) },
+    }),
   });
+  const before = await server.read();
+  await server.approve();
+  isDown = true;
+  await server.reach('escalated');
+  await server.pass(300);
+  expect(server.mailbox.filter(({ text }) => /choose\s+"Undo\s+this\s+fix"/.test(text))).toHaveLength(1);
+  expect((await server.details()).controls).toMatchObject([{ type: 'undo' }]);
+  expectProblem(await server.ask('roll_back'), 409, 'Conflict');
 
-  test.for([600, 7 * 3600])('an approver rolls the plan back at once, %i seconds later', async (seconds) => {
-    const server = await startInconclusive();
-    await server.pass(seconds);
-    expectProblem(await server.ask('roll_back', {}, 'vera'), 403, 'Forbidden');
-    await server.setKillSwitch(true);
-    expect(expectProblem(await server.ask('roll_back'), 409, 'Conflict').detail).toContain('kill switch');
-    await server.setKillSwitch(false);
-
-    expect((await server.ask('roll_back')).status).toBe(202);
-    const askedAt = server.now();
-    expectProblem(await server.ask('roll_back'), 409, 'Conflict');
-    await server.reach('escalated');
-    expect(secondsBetween(askedAt, server.now())).toBeLessThanOrEqual(10);
-    expect((await server.read())?.spec).toEqual(server.before?.spec);
-    await server.pass(600);
-    expect(await server.details()).toMatchObject({
-      remediations: [{ outcome: 'rolled_back' }],
-      overview: { label: 'Fix rolled back' },
-      controls: [],
-    });
-    expect(server.findMail('has checked the restored state')).toHaveLength(1);
-  });
-
-  test('another plan is not blocked, and a rollback then asks and waits for the lock', async () => {
-    const server = await startInconclusive();
-    const body = {
-      cluster: 'demo',
-      namespace: 'shop',
-      proposals: [propose('workload.scale', 'cart', { replicas: 4 })],
-    };
-    const other = String((await server.send('POST', '/api/v1/proposals', { as: 'owner', body })).body.incident);
-    await server.approve();
-    expect(server.appliedCount()).toBe(2);
-
-    await server.ask('roll_back');
-    expect((await server.pending()).confirmation?.message).toContain('another plan has since run on Deployment cart');
-    await server.approve();
-    expect(server.appliedCount()).toBe(2);
-    await server.until('the rollback', async () => server.appliedCount() === 3 || undefined);
-    expect((await server.log(other)).map(({ event }) => event)).toContain('remediation_closed');
-  });
+  isDown = false;
+  expect((await server.ask('undo')).status).toBe(202);
+  await server.approve();
+  expect((await server.reach('escalated')).reason).toContain('The fix was undone.');
+  expect((await server.read())?.spec).toEqual(before?.spec);
 });
 
 describe('an undo', () => {
@@ -295,6 +234,7 @@ describe('an undo', () => {
     expect(server.appliedCount()).toBe(1);
 
     await server.approve();
+    expect((await server.reach('escalated')).reason).toContain('That did not restore the service');
     await server.pass(3600);
     expect((await server.read())?.spec).toEqual(before?.spec);
     expect(await server.details()).toMatchObject({
@@ -305,7 +245,7 @@ describe('an undo', () => {
     expectProblem(await server.ask('undo'), 409, 'Conflict');
   });
 
-  test('of extra replicas does not escalate the incident', async () => {
+  test('of extra replicas escalates the incident if they were still needed', async () => {
     const server = await start({}, 'traffic');
     await server.approve();
     await server.until('recovery', async () => {
@@ -314,10 +254,9 @@ describe('an undo', () => {
     });
     await server.ask('undo');
     await server.approve();
-    await server.pass(120);
+    await server.reach('escalated');
     expect(await server.details()).toMatchObject({
-      incident: { status: 'recovered' },
-      overview: { done: [expect.anything(), expect.stringContaining('Applied "Undo: Scale cart')] },
+      overview: { done: [expect.anything(), expect.stringMatching(/^Applied "Undo: Scale cart.*did not restore/)] },
       controls: [],
     });
   });

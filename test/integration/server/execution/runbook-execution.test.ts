@@ -222,7 +222,10 @@ test.each([
   ['recovered', true, ['POST /seek {"to":8}']],
   ['rolled_back', false, ['POST /seek {"to":8}', 'POST /rewind']],
 ] as const)('a skipped step is neither run nor undone in a run that is %s', async (outcome, ok, writes) => {
-  const { api, server, fire } = await setUp({ respond: () => ({ ...reply, ok }) });
+  const { api, server, fire } = await setUp({
+    runbook: source.replace('    rollback: { http: { method: POST, url: /rewind', '    expect: result.json.ok\n$&'),
+    respond: () => ({ ...reply, ok }),
+  });
   await fire();
   const plan = await server.nextRequest();
   expectProblem(await decide(server, plan, skip), 400, 'InvalidInput');
@@ -298,9 +301,9 @@ test('a run that is stopped keeps its changes and is not called recovered', asyn
 });
 
 test.each([
-  ['an error in the output', { error: 'busy' }, ['POST /pause', 'POST /resume']],
-  ['failed verification', { ok: false }, ['POST /pause', 'POST /seek {"to":8}', 'POST /rewind', 'POST /resume']],
-])('rolls back an unattended run after %s', async (_, fault, writes) => {
+  ['rolled_back', 'an error in the output', { error: 'busy' }, ['POST /pause', 'POST /resume']],
+  ['kept', 'checks that still fail', { ok: false }, ['POST /pause', 'POST /seek {"to":8}']],
+] as const)('an unattended run is %s after %s', async (outcome, _, fault, writes) => {
   const { api, server, fire } = await setUp({
     runbook: withoutCheckpoints,
     respond: () => ({ ...reply, ...fault }),
@@ -314,7 +317,7 @@ test.each([
     }),
   });
   await fire();
-  expect((await server.finish('rolled_back')).mode).toBe('automatic');
+  expect((await server.finish(outcome)).mode).toBe('automatic');
   expect(api.listWrites()).toEqual(writes);
   expect(server.published.map(({ event }) => event)).not.toContain('approval_requested');
   expect((await server.incident()).status).toBe('escalated');

@@ -37,6 +37,7 @@ import {
 import { startApi } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
 import { putDatabase, sqlStep } from '../../../support/server/model-sql.ts';
+import { breakWeb, withSteps } from '../../../support/server/plans.ts';
 import { answerWithFix, setMemory } from '../../../support/server/reasoning.ts';
 import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
@@ -677,13 +678,13 @@ export const writePaths = {
     allowed: { freeze: leavesNoFailedPlan },
     start: () => startWithRunbook({ steps: [toCommand('fence'), toCommand('fail')] }),
   },
-  'a rollback after a failed verification': {
+  'a rollback after the verdict "Worse"': {
     ...memoryFix,
     routes: [],
     notApplicable: { ...alreadyApproved, ...alreadyStarted },
     allowed: rollbackRuns,
     async start() {
-      const { server, pending } = await startWithPlan({ scenario: 'demo-leak' });
+      const { server, pending } = await startWithPlan({ wrapPorts: (ports) => withSteps(ports, breakWeb) });
       await server.approve(pending, 'bob', 'ada');
       await server.untilApplied();
       await server.pauseBefore(patch.write);
@@ -701,21 +702,6 @@ export const writePaths = {
         server,
         delaySeconds: 10,
         decide: ({ user }) => server.post(user, `incidents/${incident}/stop-verification`, { type: 'roll_back' }),
-      };
-    },
-  },
-  'a rollback after an inconclusive verdict': {
-    ...memoryFix,
-    ...requestedRollback,
-    async start() {
-      const server = await startGuardedServer({
-        config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 60 } }),
-      });
-      await server.approve(await server.openApprovalRequest(), 'bob', 'owner');
-      const { id } = await server.until('the escalation', () => findEndedIncident(server));
-      return {
-        server,
-        decide: ({ user }) => server.post(user, `incidents/${id}/stop-verification`, { type: 'roll_back' }),
       };
     },
   },

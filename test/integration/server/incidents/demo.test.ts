@@ -188,8 +188,8 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
   expect(second.alternatives).toEqual([]);
 });
 
-test('the fix for the leak is rolled back and its alerts keep firing', async () => {
-  expect(await runOutage(await startTestServer(), 'leak')).toMatchObject({ outcome: 'rolled_back', isFiring: true });
+test('the fix for the leak is still failing and its alerts keep firing', async () => {
+  expect(await runOutage(await startTestServer(), 'leak')).toMatchObject({ outcome: 'kept', isFiring: true });
 });
 
 test('a repeated leak is escalated without the limits that have failed', async () => {
@@ -197,7 +197,7 @@ test('a repeated leak is escalated without the limits that have failed', async (
   await runOutage(server, 'leak');
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'leak' } });
   const { reason } = await server.until('a second escalation', async () => {
-    // The alert resolved just after a rollback, so its incident was still open when it fired again.
+    // The alert resolved just after a failed fix, so its incident was still open when it fired again.
     const [incident] = await server.incidents();
     return incident?.status === 'escalated' && incident.investigation?.number === 2 ? incident : undefined;
   });

@@ -78,11 +78,10 @@ test('an alert that was queued before its incident recovered does not open anoth
   expect(server.announced()).toEqual(['Fix approved by policy', 'Recovered']);
 });
 
-test('notifies of a rollback, and does not repeat the fix without approval', async () => {
+test('does not repeat a fix that is still failing without approval', async () => {
   const server = await startLifecycleServer({ scenario: 'demo-leak', config: autoApprove });
   await server.deliver(server.alertPayload());
   const { id } = await server.reach('escalated');
-  expect(server.announced()).toContain('Fix rolled back');
   await server.pass(600);
   await server.command(id, 'investigate');
   await server.reach('waiting');

@@ -124,9 +124,9 @@ describe('a rejection', () => {
   });
 });
 
-describe('an alert that resolves around a rollback', () => {
+describe('an alert that resolves around a fix that is still failing', () => {
   const search = { ...cart, deployment: 'search' };
-  async function rollBack(maxAttempts: number, resolves: 'before' | 'after' = 'before') {
+  async function failFix(maxAttempts: number, resolves: 'before' | 'after' = 'before') {
     const server = await start({
       scenario: 'demo-leak',
       config: (defaults) => ({ ...config(defaults), workflow: { ...defaults.workflow, maxAttempts } }),
@@ -136,7 +136,7 @@ describe('an alert that resolves around a rollback', () => {
     await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
     await server.until('the change', async () => server.appliedCount() || undefined);
     if (resolves === 'before') await server.resolve(search);
-    await server.until('the rollback', async () =>
+    await server.until('the verdict', async () =>
       (await server.log(request.incident)).find(({ event }) => event === 'outcome_learned'),
     );
     if (resolves === 'after') await server.resolve(search);
@@ -145,7 +145,7 @@ describe('an alert that resolves around a rollback', () => {
   }
 
   test('leaves the incident escalated, until it has fired again and stayed resolved', async () => {
-    const server = await rollBack(1);
+    const server = await failFix(1);
     expect(await server.incident()).toMatchObject({ status: 'escalated' });
     await server.fire(search);
     await server.resolve(search);
@@ -159,7 +159,7 @@ describe('an alert that resolves around a rollback', () => {
   test.each(['before', 'after'] as const)(
     '%s it neither withdraws the next fix nor lets its rejection close the incident',
     async (resolves) => {
-      const server = await rollBack(3, resolves);
+      const server = await failFix(3, resolves);
       expect(await server.decideAll('rejected')).toHaveLength(1);
       await server.pass(120);
       expect(await server.incident()).toMatchObject({ status: 'escalated' });

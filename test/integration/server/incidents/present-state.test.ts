@@ -35,7 +35,7 @@ async function start(outage: 'memory' | 'traffic' | 'leak' | 'image') {
   };
 }
 
-test('the present state follows a fix and its undo, and the check after the undo is reported once', async () => {
+test('the present state follows a fix and its undo, whose verdict is reported once', async () => {
   const server = await start('memory');
   expect((await server.details()).overview.now?.text).toBe('cart is down (0 of 2 pods ready).');
   await server.approveUntil('recovered');
@@ -43,11 +43,9 @@ test('the present state follows a fix and its undo, and the check after the undo
 
   await server.ask('proposals/incidents/ID', 'undo');
   await server.approveUntil('escalated');
-  expect((await server.details()).overview.now).toBeUndefined();
-  await server.pass(600);
   const { now } = (await server.details()).overview;
   expect(now?.text).toMatch(/^cart (cannot roll out|is down)/);
-  expect(server.mailbox.filter(({ text }) => text.includes('checked the restored state'))).toMatchObject([
+  expect(server.mailbox.filter(({ text }) => /did\s+not\s+restore/.test(text))).toMatchObject([
     { text: expect.stringContaining(now?.text.slice(0, 20) ?? '') },
   ]);
 });
@@ -58,9 +56,8 @@ test('the target is checked after a rollback that a user asked for', async () =>
   await server.drain();
   await server.ask('incidents/ID/stop-verification', 'roll_back');
   await server.reach('escalated');
-  await server.pass(150);
   expect((await server.details()).overview.now?.text).toContain('cannot roll out');
-  expect(server.mailbox.at(-1)?.text).toContain('checked the restored state');
+  expect(server.mailbox.at(-1)?.text).toMatch(/did\s+not\s+restore/);
 });
 
 test('the chart of a mitigation reaches the recovery', async () => {

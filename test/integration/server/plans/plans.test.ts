@@ -115,7 +115,7 @@ describe('a plan with several steps', () => {
 
 test.each([
   ['approved', /no unusual failures/, 1],
-  ['rejected', /rolled back\.$/, 2],
+  ['rejected', /rolled back\. That did not restore the service/, 2],
   ['ignored', /Nobody answered.*Still in effect/, 1],
 ])('asks instead of repeating a non-idempotent step whose response was lost: %s', async (answer, reason, writes) => {
   let calls = 0;

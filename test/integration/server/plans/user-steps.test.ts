@@ -249,7 +249,7 @@ describe('a command whose effect Mendgate cannot see', () => {
     const server = await startUserStepServer({ wrapPorts: withCommand, config: inAssistantMode });
     await server.report(await server.openApprovalRequest(), 'ada', { output: 'Recovered.' });
     const { detail } = await server.until('a verdict', async () => server.listEvents('verification_completed')[0]);
-    expect(detail.verdict).toBe('no_effect');
+    expect(detail.verdict).toBe('still_failing');
   });
 
   test.for([

@@ -56,9 +56,8 @@ test.each([
 test('a reviewed fix that failed is not followed by an unreviewed one', async () => {
   const { server, submit } = await setUp({ ...oomKilled, neededMebibytes: 500 });
   const { incident } = (await submit()).body;
-  await approve(server);
-  const refusal = (await server.log(String(incident))).find(({ event }) => event === 'plan_invalidated');
-  expect(refusal?.detail.message).toContain('probe and review again');
+  expect(await approve(server)).toBe('kept');
+  expect((await server.log(String(incident))).filter(({ event }) => event === 'approval_requested')).toHaveLength(1);
 });
 
 test("the worker of `apply` leaves the data directory's other work queued", async () => {
