@@ -3,7 +3,6 @@ import { describeStopRequest } from '../../contracts/incidents/control.ts';
 import type { Proposal, StopRequest } from '../../contracts/remediation/remediation.ts';
 import {
   getRollbackId,
-  hasFixFailed,
   haveSymptomsEnded,
   isStillMeasured,
   type Verification,
@@ -115,13 +114,8 @@ export const verifyRecovery = defineStep({
         updateItem(schemas.verification, stored, mayRecover ? scheduleRecheck(verification, now) : verification),
       ];
       if (!haveSymptomsEnded(verification)) writes.push(...(await buildSuspension(store, proposal)));
-      // An alert also resolves when its pod is replaced, which must not close an incident that goes on.
-      const hasOutlastedAlerts =
-        hasFixFailed(verification) &&
-        conclusion.next === 'close' &&
-        conclusion.update.outcome === 'kept' &&
-        context.incident.value.alerts > 0 &&
-        !(await findFiringAlert(store, context.incident.value));
+      // An alert also resolves when the fix replaces its pod, which must not close an incident that goes on.
+      const isStillFailing = verdict === 'still_failing' && context.incident.value.alerts > 0;
       const updates =
         conclusion.next === 'confirm'
           ? await buildConfirmationWrites(store, context, now, conclusion.confirmation)
@@ -130,7 +124,7 @@ export const verifyRecovery = defineStep({
               context,
               now,
               { ...conclusion.update, verifiedRevision: initial.incident.value.alertRevision ?? 0 },
-              hasOutlastedAlerts ? { recurredAt: now } : undefined,
+              isStillFailing ? { recurredAt: now } : undefined,
             );
       return {
         output: { verdict: conclusion.next, waitSeconds: 1 },

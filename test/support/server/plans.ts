@@ -66,14 +66,14 @@ export const withExecutor = (ports: Ports, override: (cluster: Cluster) => Parti
   },
 });
 
-/** In place of the fix: gives `web` an image that does not exist, so that the plan makes things worse. */
+/** In place of the fix: returns `web` to an image that no longer exists, so that the plan makes things worse. */
 export const breakWeb: StepEditor = async (_, cluster) => {
   const path = '/spec/template/spec/containers/0/image';
   const web = await cluster.get({ kind: 'Deployment', namespace: 'shop', name: 'web' });
   const image = web && getValueAt(web, path.split('/').slice(1));
   if (!web || !image?.found) throw new Error('expected the demo shop');
-  const change = { path, before: String(image.value), after: 'registry.example.com/web:missing' };
-  return [buildPatchStep(web, [change], { source: 'state' })];
+  const change = { path, before: String(image.value), after: 'registry.example/shop/web:missing' };
+  return [buildPatchStep(web, [change], { source: 'history' })];
 };
 
 /** In place of the fix: a command of the model, whose effect Mendgate cannot see. */

@@ -198,8 +198,9 @@ test('a repeated leak is escalated without the limits that have failed', async (
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'leak' } });
   const { reason } = await server.until('a second escalation', async () => {
     // The alert resolved just after a failed fix, so its incident was still open when it fired again.
+    // Each of the three fixes had an investigation of its own.
     const [incident] = await server.incidents();
-    return incident?.status === 'escalated' && incident.investigation?.number === 2 ? incident : undefined;
+    return incident?.status === 'escalated' && incident.investigation?.number === 4 ? incident : undefined;
   });
   expect(reason).toContain('256Mi, 512Mi and 1Gi all failed');
   expect(await findPendingApproval(server)).toBeUndefined();

@@ -152,7 +152,8 @@ test("escalates with all three attempts, then offers a user's fix, never without
     ),
   );
 
-  const next = await runOutage(server, '900Mi', { thread: 'b' });
+  // The user's fix replaced the last limit that Mendgate had tried.
+  const next = await runOutage(server, '900Mi', { limit: '512Mi', thread: 'b' });
   expect(next).toMatchObject({
     success: true,
     strategy: { name: 'workload.repeat-change' },
