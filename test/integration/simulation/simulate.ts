@@ -72,7 +72,7 @@ export const twoFaults: Scenario = {
 };
 
 export interface SimulationOptions {
-  scenario: 'demo-memory' | 'demo-leak' | typeof twoFaults;
+  scenario: 'demo-memory' | 'demo-leak' | 'demo-command' | typeof twoFaults;
   /** The approver's decision. A `team` approves, schedules, edits, cancels and hesitates at random. */
   decision: 'approved' | 'rejected' | 'none' | 'team';
   /** In Assistant mode, the approver runs the fix instead of approving it, and only sometimes says so. */

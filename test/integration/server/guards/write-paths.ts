@@ -3,6 +3,7 @@
 import { onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
+import { scenarios } from '../../../../src/adapters/demo/index.ts';
 import type { RouteId } from '../../../../src/contracts/api/routes/registry.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
@@ -684,7 +685,10 @@ export const writePaths = {
     notApplicable: { ...alreadyApproved, ...alreadyStarted },
     allowed: rollbackRuns,
     async start() {
-      const { server, pending } = await startWithPlan({ wrapPorts: (ports) => withSteps(ports, breakWeb) });
+      const { server, pending } = await startWithPlan({
+        scenario: scenarios['demo-memory'],
+        wrapPorts: (ports) => withSteps(ports, breakWeb),
+      });
       await server.approve(pending, 'bob', 'ada');
       await server.untilApplied();
       await server.pauseBefore(patch.write);

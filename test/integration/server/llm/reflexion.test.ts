@@ -144,7 +144,7 @@ test("escalates with all three attempts, then offers a user's fix, never without
     next: { text: expect.stringContaining('Find the leak') },
   });
   expect(overview).not.toHaveProperty('confidence');
-  await setLimit(server, '1Gi');
+  await setLimit(server, '1536Mi');
   await post(server, `incidents/${failed.id}/commands`, { command: 'close', reason: 'fixed by hand' });
   await server.until('the verdict on the fix', async () =>
     server.published.find(
