@@ -3,8 +3,7 @@ import { isAsking } from '../../src/contracts/decision/steps.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
 import { attemptLabels, findVerdictLabel, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
-import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
+import { type ApprovalRequest, isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { toDisplayLine } from './text.ts';
 

@@ -2,8 +2,7 @@
 
 import { type Instant, secondsBetween } from '../common/time.ts';
 import type { Plan } from '../remediation/plan.ts';
-import type { Remediation } from '../remediation/remediation.ts';
-import { isHealthyAgain } from '../remediation/remediation.ts';
+import { isHealthyAgain, type Remediation } from '../remediation/remediation.ts';
 import type { Incident } from './incident.ts';
 
 /** What the console and the CLI call the report. */

@@ -4,8 +4,12 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import type { Episode } from '../learning/episode.ts';
-import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
-import { isHealthyAgain } from '../remediation/remediation.ts';
+import {
+  type ApprovalStatus,
+  isHealthyAgain,
+  type OperationRecord,
+  type Remediation,
+} from '../remediation/remediation.ts';
 import { isSuggested } from '../remediation/step.ts';
 import type { Assessment } from '../remediation/verification.ts';
 

@@ -1,8 +1,7 @@
 import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';

@@ -3,8 +3,7 @@ import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts'
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, type Verification } from '../../contracts/remediation/verification.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';

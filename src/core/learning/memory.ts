@@ -1,7 +1,6 @@
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
-import type { Episode, Problem } from '../../contracts/learning/episode.ts';
-import { hasWorked } from '../../contracts/learning/episode.ts';
+import { type Episode, hasWorked, type Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy, type WeightChange } from '../../contracts/learning/strategy.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';

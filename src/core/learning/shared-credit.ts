@@ -3,8 +3,7 @@
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { mayHaveHelped } from '../../contracts/remediation/verification.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';

@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { addPeriod } from '../../contracts/common/text.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { buildRunbookFallback } from '../incidents/fallback.ts';

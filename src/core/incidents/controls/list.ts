@@ -7,11 +7,9 @@ import type { Control, PlanRequest, StopVerificationRequest } from '../../../con
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
-import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Proposal, type Remediation } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
-import type { Verification } from '../../../contracts/remediation/verification.ts';
-import { isStillMeasured } from '../../../contracts/remediation/verification.ts';
+import { isStillMeasured, type Verification } from '../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';

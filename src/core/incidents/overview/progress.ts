@@ -5,8 +5,7 @@ import { getUserTask, userStepHeadings } from '../../../contracts/decision/reque
 import { getStatusName, incidentLabels, verdictLabels } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import type { Remediation } from '../../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Remediation } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isRestartPlan, isSuggested } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { hasFixFailed, isUseless } from '../../../contracts/remediation/verification.ts';

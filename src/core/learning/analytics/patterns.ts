@@ -1,8 +1,7 @@
 import { gammaln, median, sum } from 'simple-statistics';
 import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../../contracts/api/analytics.ts';
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
-import type { Episode } from '../../../contracts/learning/episode.ts';
-import { hasWorked } from '../../../contracts/learning/episode.ts';
+import { type Episode, hasWorked } from '../../../contracts/learning/episode.ts';
 import { formatFix, formatRecord } from '../../../contracts/learning/format.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';

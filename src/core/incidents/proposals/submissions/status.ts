@@ -1,8 +1,12 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { getPlanLabel, isSettled, planLabels } from '../../../../contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest, Proposal, Remediation } from '../../../../contracts/remediation/remediation.ts';
-import { isHealthyAgain } from '../../../../contracts/remediation/remediation.ts';
+import {
+  type ApprovalRequest,
+  isHealthyAgain,
+  type Proposal,
+  type Remediation,
+} from '../../../../contracts/remediation/remediation.ts';
 import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
