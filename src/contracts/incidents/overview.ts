@@ -170,10 +170,13 @@ export function listOverviewSections(
 
 /** Lays out an overview for an email or a chat message. A message can be forged, so it never has a command. */
 export function listMessageSections(overview: IncidentOverview) {
-  // Advice marks a command as code. A single word is only a name.
-  const text = overview.next.text.replace(/`[^`]*`/g, (code) => (code.includes(' ') ? '[command in Mendgate]' : code));
-  return listOverviewSections({ ...overview, next: { text, commands: [] } });
+  const next = { text: hideCommands(overview.next.text), commands: [] };
+  return listOverviewSections({ ...overview, done: overview.done.map(hideCommands), next });
 }
+
+/** A text marks a command as code. A single word is only a name. */
+const hideCommands = (text: string): string =>
+  text.replace(/`[^`]*`/g, (code) => (code.includes(' ') ? '[command in Mendgate]' : code));
 
 /** Slack allows 75 characters on a button. */
 const maxHostLength = 60;

@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { scenarios } from '../../../src/adapters/demo/scenarios.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { IncidentStatus } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
@@ -51,7 +52,7 @@ const ways: Record<
   plan_approval: fixed,
   running: fixed,
   recovered: fixed,
-  looks_healthy: { scenario: 'demo-command' },
+  looks_healthy: { scenario: scenarios['demo-command'] },
   closed: fixedExternally,
   withdrawn: { symptom: 'hidden' },
   escalated: { paging: { wrapPorts: failTriage } },

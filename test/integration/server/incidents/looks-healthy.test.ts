@@ -47,6 +47,7 @@ test('a fix that nothing confirms is called "Looks healthy" everywhere, with wha
     receiver.bodies('/').at(-1),
   ];
   expect(email?.subject).toContain('Looks healthy');
+  expect(email?.text).not.toContain('`mendgate');
   expect(webhook).toMatchObject({ type: 'looks_healthy' });
   expect(receiver.bodies('/pd').at(-1)).toMatchObject({ event_action: 'resolve' });
   const terminal = formatIncident(details, 'mendgate').replace(/\s+/g, ' ');

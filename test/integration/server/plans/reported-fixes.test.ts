@@ -163,7 +163,7 @@ describe('"I fixed it another way"', () => {
     expect([incident.status, proposals.length]).toEqual(['recovered', 1]);
   });
 
-  test('is verified by its alert if no cause was found, also after that alert has closed the incident', async () => {
+  test('looks healthy by its alert if no cause was found, also after that alert has closed the incident', async () => {
     const server = await startServer();
     await server.fire(unexplained);
     const { id } = await server.reach('escalated');
@@ -172,7 +172,7 @@ describe('"I fixed it another way"', () => {
     const reportedAt = server.now();
     await server.reportFix(id, 'Failed over to the replica');
     const { incident } = await server.untilLearned(id);
-    expect([incident.status, incident.reason]).toEqual(['recovered', expect.stringContaining('"HighErrorRate"')]);
+    expect(incident.status).toBe('looks_healthy');
     expect(server.now() > addSeconds(reportedAt, 30)).toBe(true);
 
     server.age(3 * 86_400);
