@@ -103,7 +103,7 @@ test('retries with a larger limit, proposes it first the next time, and forgets 
     strategy: { reason: 'highest_confidence_learned' },
     summary: { strategiesLearned: 0 },
   });
-  expect(second.strategy?.basis).toContain('recovered 1 of 1 time here, where other values failed 1 time;');
+  expect(second.strategy?.basis).toContain('recovered 1 of 2 times here with other values;');
 
   const episode = Episode.parse(second.episodes[0]);
   const { store, settings } = server.ports;
