@@ -30,7 +30,7 @@ export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {
   revision: 'CrashLoopBackOff: a new release of cart crashes',
   command: 'StartError: the command of search is not in its image',
   traffic: 'Slow requests: a sale overloads cart, although all its pods are ready',
-  leak: 'Rollback: search leaks memory, so raising its limit fails and is undone',
+  leak: 'Escalation: search leaks memory, so no higher limit helps',
 };
 
 /** Selects the outage to start. */

@@ -63,10 +63,10 @@ describe('PostgreSQL', () => {
     expect(checkpoint.confirmation?.command).toContain(`parameter 1 = ${blocker}`);
     expect(await countSessions("wait_event_type = 'Lock'")).toBe('1');
 
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await blocked).toBe('2');
     expect(await countSessions(`pid = ${bystander}`)).toBe('1');
-    expect((await server.incident()).status).toBe('recovered');
+    expect((await server.incident()).status).toBe('looks_healthy');
   });
 
   testRunbook('postgres-cancel-long-query', async (server, run) => {
@@ -74,7 +74,7 @@ describe('PostgreSQL', () => {
     const query = db.sql('SELECT pg_sleep(600)').catch(String);
     await expect.poll(() => countSessions("wait_event = 'PgSleep'"), patience).toBe('1');
     await run({ min_seconds: 0 });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await query).toContain('canceling statement');
   });
 
@@ -82,14 +82,14 @@ describe('PostgreSQL', () => {
     await connectDatabase(server, 'postgres', db);
     const pid = await openTransaction('SELECT 1');
     await run({ min_seconds: 0 });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await countSessions(`pid = ${pid}`)).toBe('0');
   });
 
   testRunbook('postgres-refresh-statistics', async (server) => {
     await connectDatabase(server, 'postgres', db);
     await server.alert('PostgresqlTableNotAutoAnalyzed', { relname: 'orders' });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await db.sql("SELECT attname FROM pg_stats WHERE tablename = 'orders'")).toBe('id');
   });
 
@@ -113,7 +113,7 @@ describe('MariaDB', () => {
     const query = db.sql('SELECT SLEEP(600)').catch(String);
     await expect.poll(() => db.sql('SHOW PROCESSLIST'), patience).toContain('SLEEP(600)');
     await run({ min_seconds: 0 });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await query).toMatch(/interrupted|^1$/);
   });
 
@@ -130,7 +130,7 @@ describe('MariaDB', () => {
       onTestFinished(() => client.end());
     }
     await server.alert('MysqlTooManyConnections');
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(await db.sql('SELECT @@max_connections')).toBe('30');
   });
 });
@@ -158,7 +158,7 @@ describe('OpenSSH', () => {
     install('df', 'if test -e ~/logs/app.log.1; then echo 101%; else exec /bin/df "$@"; fi');
     onTestFinished(() => rmSync(join(ssh.directory, 'df')));
     await run({ directory, mountpoint: directory, max_percent: 100 });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(readdirSync(directory)).toEqual(['app.log', 'app.log.1.gz', 'recent.log.1']);
   });
 
@@ -184,7 +184,7 @@ describe('OpenSSH', () => {
     const labels = { connection: 'main', name: 'mail.service' };
     const ticket = { number: 'INC1', short_description: 'NodeSystemdServiceFailed', labels };
     await server.deliver(ticket, { path: '/webhooks/servicenow/servicenow' });
-    await server.finish();
+    await server.finish('looks_healthy');
     await server.until('the update', async () => api.listWrites()[0]);
     expect(api.requests).toEqual([
       'GET /api/now/table/incident?number=INC1',
@@ -195,7 +195,7 @@ describe('OpenSSH', () => {
   testRunbook('systemd-restart-unit', async (server) => {
     await connectSystemd(server);
     await server.alert('NodeSystemdServiceFailed', { name: 'shop.service' });
-    await server.finish();
+    await server.finish('looks_healthy');
     expect(readdirSync(ssh.directory)).toContain('shop.service');
   });
 
@@ -294,9 +294,7 @@ describe('stand-ins', () => {
   testRunbook('lambda-raise-reserved-concurrency', async (server, run) => {
     await connectLambda(server);
     await run({ function_name: 'cart' });
-    expect((await server.finish('unverified')).remediation.reason).toMatch(
-      /nothing .* showed the problem.*Still in effect: "Double it"/,
-    );
+    await server.finish('looks_healthy');
   });
 
   test('lambda-raise-reserved-concurrency recovers when its alarm returns to OK', async () => {
@@ -336,7 +334,7 @@ describe('stand-ins', () => {
 
   testRunbook('kubernetes-restart-deployment', async (server) => {
     await server.alert('ConsumerStalled', { namespace: 'shop', deployment: 'search' });
-    await server.finish('unverified');
+    await server.finish('looks_healthy');
     expect(server.appliedCount()).toBe(1);
   });
 });

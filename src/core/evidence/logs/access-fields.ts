@@ -16,7 +16,7 @@ const durations = [
   `" \\d{1,12} \\d{1,12} ${amount} (?:\\d{1,12}|-) "`,
   ' (?<value>\\d{1,5}\\.\\d{3})(?: |$)',
 ].map((pattern) => new RegExp(pattern, 'i'));
-const unitMilliseconds: Record<string, number> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000 };
+const unitMilliseconds: Record<string, number> = { ns: 1e-6, us: 1e-3, ms: 1, s: 1000 };
 /** No server waits for 100 seconds as often as it answers in 0.1 ms, so a larger whole number is in nanoseconds. */
 const minNanoseconds = 100_000;
 
@@ -26,7 +26,7 @@ export function findDuration({ line }: LogEntry): number | undefined {
   const text = line.replace(/\?[^\s"]{1,2000}/g, '');
   const { name = '', value, unit: stated } = durations.map((item) => item.exec(text)?.groups).find(Boolean) ?? {};
   if (value === undefined) return undefined;
-  return Number(value) * (unitMilliseconds[stated?.toLowerCase() ?? inferUnit(name, value)] ?? 1);
+  return Number(value) * (unitMilliseconds[stated?.toLowerCase().replace('µ', 'u') ?? inferUnit(name, value)] ?? 1);
 }
 
 function inferUnit(name: string, value: string): string {
