@@ -144,7 +144,13 @@ test("escalates with all three attempts, then offers a user's fix, never without
     next: { text: expect.stringContaining('Find the leak') },
   });
   expect(overview).not.toHaveProperty('confidence');
-  await setLimit(server, '1536Mi');
+  // A fix is remembered with the values that it replaced, so the user starts from the original limit.
+  await setLimit(server, '64Mi');
+  await post(server, `incidents/${failed.id}/commands`, { command: 'investigate' });
+  await server.until('the next escalation', async () =>
+    (await server.incidents()).find(({ status }) => status === 'escalated'),
+  );
+  await setLimit(server, '1Gi');
   await post(server, `incidents/${failed.id}/commands`, { command: 'close', reason: 'fixed by hand' });
   await server.until('the verdict on the fix', async () =>
     server.published.find(
@@ -152,8 +158,7 @@ test("escalates with all three attempts, then offers a user's fix, never without
     ),
   );
 
-  // The user's fix replaced the last limit that Mendgate had tried.
-  const next = await runOutage(server, '900Mi', { limit: '512Mi', thread: 'b' });
+  const next = await runOutage(server, '900Mi', { thread: 'b' });
   expect(next).toMatchObject({
     success: true,
     strategy: { name: 'workload.repeat-change' },
