@@ -1,5 +1,6 @@
 // A fix that ended as "Still failing" stays in effect. These are the ones that should not stay for good.
 
+import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUseless } from '../../contracts/remediation/verification.ts';
 import { type ControlRecords, isUndoable } from './controls/list.ts';
@@ -9,4 +10,4 @@ export const listUselessFixes = (records: ControlRecords): Proposal[] =>
   records.proposals
     .filter((proposal) => isUseless(proposal.plan, records.verifications.get(proposal.id)))
     .filter((proposal) => isUndoable(records, proposal))
-    .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
+    .sort((a, b) => secondsBetween(a.createdAt, b.createdAt));
