@@ -91,6 +91,10 @@ export type ProblemSummary = Pick<
  */
 export const shortenIncidentId = (id: string): string => id.slice(0, 16);
 
+/** Says in a sentence why an incident whose alerts have resolved stays open. */
+export const describeObjection = (objection: string): string =>
+  `The alerts have resolved, but the incident stays open because ${objection}.`;
+
 /** Names a finding after its object and cause, unless the title of the cause has the name already. */
 export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | 'cause'>): string =>
   cause.title.split(/[\s,:]+/).includes(object.name) ? cause.title : `${object.name}: ${cause.title}`;

@@ -2,7 +2,7 @@
 import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { formatFindingTitle } from '../../contracts/incidents/overview.ts';
+import { describeObjection, formatFindingTitle } from '../../contracts/incidents/overview.ts';
 import { listViolatedQueries } from '../diagnosis/alert-query/lapse.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -49,10 +49,6 @@ export function describeRemainingFinding(incident: Incident, present: readonly F
   const remaining = listRepeatableFindings(incident).find((finding) => present.map(toKey).includes(toKey(finding)));
   return remaining && `Mendgate still finds "${formatFindingTitle(remaining)}"`;
 }
-
-/** Says in a sentence why an incident stays open. */
-export const describeObjection = (objection: string): string =>
-  `The alerts have resolved, but the incident stays open because ${objection}.`;
 
 /** Returns the reason for closing an incident whose alerts have resolved. */
 export const describeClosing = (objection: string | undefined): string =>
