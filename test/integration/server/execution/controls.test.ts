@@ -324,7 +324,7 @@ describe('an undo', () => {
     const before = await configMaps();
     await server.approve();
     expect((await server.details()).controls).toMatchObject([{ type: 'roll_back' }, { type: 'keep' }]);
-    await server.reach('recovered');
+    await server.reach('looks_healthy');
     expect(await configMaps()).not.toEqual(before);
     await server.ask('undo', { id: fix?.id });
     await server.pending();
@@ -375,12 +375,12 @@ test('a change that is only context is planned on request, in place of the pendi
   expect(await readCheckout()).not.toContain('1.4.3');
 
   // Only pods from before the faulty edit remain, so its revert stays on offer.
-  await server.reach('recovered');
+  await server.reach('looks_healthy');
   expect((await server.details()).overview.label).toBe('Mitigated');
   expect((await server.ask('plan')).status).toBe(202);
   await server.approve();
-  await server.reach('recovered');
-  expect((await server.details()).overview.label).toBe('Recovered');
+  await server.reach('looks_healthy');
+  expect((await server.details()).overview.label).toBe('Looks healthy');
   expect(JSON.stringify(await server.demo.cluster('reader').list('ConfigMap', 'shop-config'))).not.toContain('captrue');
 });
 
