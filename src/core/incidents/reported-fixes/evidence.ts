@@ -19,6 +19,7 @@ import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { listAppliedSteps } from '../../execution/applied-steps.ts';
 import { isSameObject } from '../../execution/executors/kubernetes/client.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
@@ -71,9 +72,11 @@ export async function loadFixEvidence(
   const after = await readPresentState(ports, incident, now).catch(ignoreUnreadable);
   if (after === undefined) return { before, after, edit: undefined, diff: '' };
 
-  const own = records.proposals.flatMap((proposal) =>
-    listPatches({ steps: listAppliedSteps(proposal, records.operations).map(({ step }) => step) }),
-  );
+  const own = records.proposals
+    .toSorted((a, b) => compareByTime({ at: a.createdAt }, { at: b.createdAt }))
+    .flatMap((proposal) =>
+      listPatches({ steps: listAppliedSteps(proposal, records.operations).map(({ step }) => step) }),
+    );
   const edit = findings
     .map((finding) => ({ finding, changes: before ? listEditedFields(finding.object, before, after, own) : [] }))
     .find(({ changes }) => changes.length > 0 && JSON.stringify(changes).length <= limits.editLength);
@@ -125,7 +128,7 @@ async function readPresentState(ports: ComparisonPorts, incident: Incident, now:
   return reader.collect(namespace === undefined ? {} : { namespace });
 }
 
-/** @param own - The patches of Mendgate's plans that are still in effect. */
+/** @param own - The patches of Mendgate's plans that are still in effect, oldest first. */
 function listEditedFields(
   target: Resource,
   before: ClusterStateRecord,
@@ -135,8 +138,13 @@ function listEditedFields(
   const older = findTarget({ target, cluster: createClusterState(before) });
   const newer = findTarget({ target, cluster: createClusterState(after) });
   if ('refused' in older || 'refused' in newer) return [];
-  const ownPaths = own
-    .flatMap(({ ref, changes }) => (isSameObject(ref, target) ? changes : []))
+  const ownChanges = own.flatMap(({ ref, changes }) => (isSameObject(ref, target) ? changes : []));
+  // The next outage starts from the value that a field had before Mendgate's attempts, so the edit must too.
+  const fromOriginal = (change: FieldChange): FieldChange => ({
+    ...(ownChanges.find(({ path }) => path === change.path) ?? change),
+    after: change.after,
+  });
+  const ownPaths = ownChanges
     .filter(({ path, after: value }) => hasFieldValue(newer.object, path, value))
     .map(({ path }) => `${path}/`);
   const isOwn = (path: string) => ownPaths.some((other) => other.startsWith(path) || path.startsWith(other));
@@ -144,7 +152,9 @@ function listEditedFields(
   return ['spec', 'data']
     .flatMap((field) => diffFields([field], older.object[field], newer.object[field]))
     .filter(({ path }) => !path.includes('/template/metadata/') && !isOwn(`${path}/`))
-    .filter((change) => change.path !== '/spec/replicas' || change.before === 0);
+    .filter((change) => change.path !== '/spec/replicas' || change.before === 0)
+    .map(fromOriginal)
+    .filter((change) => !isJsonEqual(change.before ?? null, change.after ?? null));
 }
 
 /** Without the change history, a change has no values. The edit from the evidence then takes its place. */
