@@ -48,41 +48,41 @@ describe('a fix is not verified if a source is lost or a control fails', () => {
     ['the source that showed the fault is down', 'unverified/unreadable at 120', [requests('555|?'), pods('...|.')]],
     ['it is down for a short time', 'recovered at 105', [requests('555|???.')]],
     ['a source was down before the fix too', 'unverified/unreadable at 120', [requests('555|.'), caller('???|?')]],
-    ['pods crash while it is down', 'unverified/unreadable at 120', [requests('555|?'), pods('...|X')], crashing],
+    ['pods crash while it is down', 'unverified/unreadable at 120', [requests('555|?'), pods('...|F')], crashing],
     ['a source that never showed the fault is down', 'recovered at 60', [requests('555|.'), caller('...|?')]],
-    ['only such a source measures the work', 'unverified/unreadable at 120', [pods('XXX|.'), caller('...|?')]],
+    ['only such a source measures the work', 'unverified/unreadable at 120', [pods('FFF|.'), caller('...|?')]],
     [
       'a control fails too',
       'unverified/disturbed at 45, recovered at 150',
-      [requests('111|XXXXXX.'), control('...|XXXXXX.')],
+      [requests('111|FFFFFF.'), control('...|FFFFFF.')],
     ],
     [
       'the failure outlasts the disturbance',
       'unverified/disturbed at 60, still_failing at 255',
-      [requests('555|5'), control('...|X.')],
+      [requests('555|5'), control('...|F.')],
     ],
     ['a control has one stray failure', 'still_failing at 60', [requests('555|5'), control('...|s.')]],
-    ['a control was never good', 'still_failing at 60', [requests('555|5'), control('XXX|X')]],
+    ['a control was never good', 'still_failing at 60', [requests('555|5'), control('FFF|F')]],
     ['an indicator never tells', 'unverified/overdue at 600', [requests('555|.'), pods('...|~')]],
-    ['a neighbor stays down', 'unverified/overdue at 600', [requests('555|.'), neighbor('...|X')]],
+    ['a neighbor stays down', 'unverified/overdue at 600', [requests('555|.'), neighbor('...|F')]],
     ['nothing is measured', 'unverified/unmeasured at 15', []],
   ]);
 });
 
 describe('a fix is worse only if the harm is clear', () => {
   check([
-    ['new pods crash where the earlier ones ran', 'worse at 15', [pods('...|X')], crashing],
-    ['they crash after their rollout', 'worse at 75', [pods('...|..X')]],
-    ['few crashed before, and all do now', 'worse at 15', [pods('111|X')], crashing],
-    ['they crashed before too', 'still_failing at 15', [pods('XXX|X')], crashing],
+    ['new pods crash where the earlier ones ran', 'worse at 15', [pods('...|F')], crashing],
+    ['they crash after their rollout', 'worse at 75', [pods('...|..F')]],
+    ['few crashed before, and all do now', 'worse at 15', [pods('111|F')], crashing],
+    ['they crashed before too', 'still_failing at 15', [pods('FFF|F')], crashing],
     ['clearly more requests fail', 'worse at 45', [requests('333|8')]],
     ['they do so during the rollout', 'worse at 45', [requests('333|8')], running],
     ['a caller begins to fail', 'worse at 45', [requests('333|.'), caller('...|3')]],
-    ['they fail only for a moment', 'recovered at 90', [requests('111|XX.')]],
+    ['they fail only for a moment', 'recovered at 90', [requests('111|FF.')]],
     ['chance can explain the rise', 'still_failing at 60', [requests('555|6555')]],
     ['a burst is like the earlier ones', 'still_failing at 60', [requests('8......8......|8')]],
     ['the fault had been growing', 'still_failing at 60', [requests('111333888|8')]],
-    ['no request was counted before', 'still_failing at 60', [requests('___|X')]],
+    ['no request was counted before', 'still_failing at 60', [requests('___|F')]],
   ]);
 });
 
@@ -98,7 +98,7 @@ describe('a fix is still failing after a minute of failures, or four relapses', 
     ],
     ['a rate covers the time before the fix', 'still_failing at 360', [metric('bbb|b')]],
     ['an alert never resolves', 'still_failing at 960', [requests('555|.'), alert('b|b')]],
-    ['the rollout never ends', 'still_failing/rollout at 600', [pods('XXX|~'), requests('XXX|X')], running],
+    ['the rollout never ends', 'still_failing/rollout at 600', [pods('FFF|~'), requests('FFF|F')], running],
     ['a backlog stays', 'still_failing at 60', [backlog('999|9')]],
     ['a backlog drains', 'recovered at 300', [backlog('999|9988776655443322.')]],
     ['new consumers work off a queue', 'recovered at 180', [requests('555|55555555.')], { hasBacklog: true }],
@@ -108,10 +108,10 @@ describe('a fix is still failing after a minute of failures, or four relapses', 
 describe('only work that failed before the fix confirms a recovery', () => {
   const confirming = 'looks_healthy/confirming';
   check([
-    ['requests succeed for a minute', 'recovered at 60', [requests('555|.'), pods('XXX|.')]],
+    ['requests succeed for a minute', 'recovered at 60', [requests('555|.'), pods('FFF|.')]],
     ['a probe passes', 'recovered at 60', [probe('b|.')]],
-    ['only pods were bad', 'looks_healthy at 60', [pods('XXX|.'), alert('b|.')]],
-    ['the requests never failed', 'looks_healthy at 60', [pods('XXX|.'), requests('...|.')]],
+    ['only pods were bad', 'looks_healthy at 60', [pods('FFF|.'), alert('b|.')]],
+    ['the requests never failed', 'looks_healthy at 60', [pods('FFF|.'), requests('...|.')]],
     ['45 requests take a while', `${confirming} at 60, recovered at 675`, [requests('555|,')]],
     ['a probe cannot stand in for them', `${confirming} at 60, recovered at 675`, [requests('555|,'), probe('b|.')]],
     ['their baseline was short', `${confirming} at 60, recovered at 300`, [requests('5|.', { isBaselineShort: true })]],
@@ -146,7 +146,7 @@ test.for<[number, Indicator[], string]>([
   [15, [requests('555|.')], 'Nothing has failed so far. A verdict is expected in 45 s.'],
   [60, [requests('555|.')], 'Before the fix, 50 % of requests failed. The last 400 requests in'],
   [60, [requests('555|,')], 'Mendgate needs 45 good requests in a row, and requests have had 4.'],
-  [60, [pods('XXX|.')], "Give it the service's request metrics, access log or address"],
+  [60, [pods('FFF|.')], "Give it the service's request metrics, access log or address"],
   [60, [requests('555|2')], 'Still failing: 20 % of requests failed.'],
 ])('the message after %i seconds says what is known and what is missing (%#)', ([seconds, indicators, message]) => {
   expect(assess(measureUntil(seconds, indicators)).message).toContain(message);
@@ -171,7 +171,7 @@ test.for<[string, boolean, Indicator[], Options?]>([
   ['in a pause like the earlier ones', false, [requests('55....55....|.')]],
   ['well after the fix', true, [requests('555|555.')]],
   ['late, because of a backlog', false, [requests('555|555.')], { hasBacklog: true }],
-  ['late, but its pods became ready', false, [requests('555|555.'), pods('XXX|.')]],
+  ['late, but its pods became ready', false, [requests('555|555.'), pods('FFF|.')]],
 ])('a failure that ended %s has ended by itself: %s', ([, expected, indicators, options]) => {
   expect(hasEndedByItself(measureUntil(300, indicators, options))).toBe(expected);
 });
@@ -179,7 +179,7 @@ test.for<[string, boolean, Indicator[], Options?]>([
 test.for<[string, boolean, Indicator[]]>([
   ['fail for a minute', true, [requests('555|........5')]],
   ['have a few bad slots', false, [requests('555|.....s.s.s.s.s.')]],
-  ['fail while a control does', false, [requests('555|........5'), control('...|........X')]],
+  ['fail while a control does', false, [requests('555|........5'), control('...|........F')]],
 ])('if requests %s after a recovery, the fault has returned: %s', ([, expected, indicators]) => {
   expect(hasFaultReturned(measureUntil(240, indicators))).toBe(expected);
 });

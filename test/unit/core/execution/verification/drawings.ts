@@ -18,7 +18,7 @@ const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
   '?': { is: 'unknown' },
   s: { is: 'bad', value: 0.01, total: 100 },
   b: { is: 'bad' },
-  X: { is: 'bad', value: 1, total: 100 },
+  F: { is: 'bad', value: 1, total: 100 },
 };
 
 /**
