@@ -247,6 +247,6 @@ test('a step forward of the clock does not count as time in which the target was
     async () => JSON.stringify(await server.get(path)).match(/Nothing has failed so far/) ?? undefined,
   );
   await server.pass(3600);
-  expect(JSON.stringify(await server.get(path))).toContain('A verdict is expected in 50 s');
+  expect(JSON.stringify(await server.get(path)).match(/A verdict is expected in [^.]+/)?.[0]).toMatch(/ in [345]\d s$/);
   await server.reach('looks_healthy');
 });

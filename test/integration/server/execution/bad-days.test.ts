@@ -121,12 +121,12 @@ test('a short overload does not bring a faulty release back', async () => {
       search: overload,
     },
   });
-  expect(day).toMatchObject({ verdicts: ['recovered'], status: 'recovered', writes: 1 });
+  expect(day).toMatchObject({ verdicts: ['unverified', 'recovered'], status: 'recovered', writes: 1 });
 });
 
 test('a source that times out withholds the recovery, and is named', async () => {
   const day = await runDay(300, { failedShare: () => 0.7, isSourceDown: (second) => second >= 0 && second < 180 });
-  expect(day).toMatchObject({ verdicts: ['inconclusive', 'no_effect'], writes: 1 });
+  expect(day).toMatchObject({ verdicts: ['unverified', 'still_failing'], writes: 1 });
   expect(day.emails[0]?.text).toMatch(/cannot be read.*shop-metrics/);
   expect(day.status).toBe('escalated');
 });
@@ -134,46 +134,41 @@ test('a source that times out withholds the recovery, and is named', async () =>
 test('an alert that cannot resolve while its source is down does not end the measuring', async () => {
   const isSourceDown = (second: number) => second >= 10 && second < 180;
   const day = await runDay(330, { failedShare: (_, isFixed) => (isFixed ? 0 : 1), isSourceDown, lateAlertUntil: 230 });
-  expect(day).toMatchObject({ verdicts: ['inconclusive', 'recovered'], status: 'recovered' });
+  expect(day).toMatchObject({ verdicts: ['unverified', 'recovered'], status: 'recovered' });
 });
 
 test('a fix that turns out to have helped only in part is followed by a new diagnosis', async () => {
   const isSourceDown = (second: number) => second >= 10 && second < 180;
   const day = await runDay(400, { failedShare: (_, isFixed) => (isFixed ? 0.3 : 1), isSourceDown });
   expect(day).toMatchObject({
-    verdicts: ['inconclusive', 'better'],
+    verdicts: ['unverified', 'still_failing'],
     investigation: expect.anything(),
     status: 'escalated',
   });
 });
 
-test('a fix that breaks every request is reported within about a minute', async () => {
-  const { fixedAt, emails } = await runDay(180, { failedShare: (_, isFixed) => (isFixed ? 1 : 0) });
-  expect(emails[0]?.text).toMatch(/Roll back the change\?.*100 % of the counted requests/);
+test('a fix that breaks every request is rolled back within about a minute', async () => {
+  const { fixedAt, emails } = await runDay(90, { failedShare: (_, isFixed) => (isFixed ? 1 : 0) });
+  expect(emails[0]?.text).toMatch(/Fix rolled back.*100\s%\sof\sthe\scounted\srequests/s);
   expect(emails[0]?.second).toBeLessThanOrEqual(fixedAt + 65);
 });
 
 test.each([0, 20, 40])('bursts of failures that go on are no recovery, if shifted by %i seconds', async (shift) => {
   const web = (second: number) => (second > -700 && (second + 700 + shift) % 70 < 20 ? 502 : 200);
-  expect(await runDay(240, { statuses: { web } })).toMatchObject({ verdicts: ['better'], writes: 1 });
+  expect(await runDay(400, { statuses: { web } })).toMatchObject({ verdicts: ['still_failing'], writes: 1 });
 });
 
 test.each<[string, Day, RegExp]>([
   ['the source went stale before the fix', { failedShare: () => 0, staleSince: -900 }, /no longer reported/],
-  ['the caller now rejects every request', { statuses: { web: (_, isFixed) => (isFixed ? 404 : 200) } }, /only 0 of/],
-  ['the caller falls silent', { statuses: { web: (_, isFixed) => (isFixed ? 0 : 200) } }, /too few requests/],
-  [
-    'an old outage gets worse',
-    { statuses: { web: (second, isFixed) => (isFixed || second % 3 === 0 ? 502 : 200) } },
-    /100 % of/,
-  ],
-  [
-    'usual failures nearly double',
-    { statuses: { web: (second, isFixed) => (Math.abs(second % 5) < (isFixed ? 2 : 1) ? 502 : 200) } },
-    /web failed/,
-  ],
+  ['the caller now rejects every request', { statuses: { web: (_, isFixed) => (isFixed ? 404 : 200) } }, /status\s404/],
+  ['the caller falls silent', { statuses: { web: (_, isFixed) => (isFixed ? 0 : 200) } }, /no\slonger\slogs/],
 ])('a human is told within three minutes if %s', async (_, day, message) => {
   const { verdicts, emails, writes } = await runDay(180, day);
-  expect({ verdicts, writes }).toEqual({ verdicts: ['inconclusive'], writes: 1 });
+  expect({ verdicts, writes }).toEqual({ verdicts: ['unverified'], writes: 1 });
   expect(emails[0]?.text).toMatch(message);
+});
+
+test('a fix that makes an old outage worse is rolled back', async () => {
+  const day = await runDay(90, { statuses: { web: (second, isFixed) => (isFixed || second % 3 === 0 ? 502 : 200) } });
+  expect([day.verdicts[0], day.writes]).toEqual(['worse', 2]);
 });

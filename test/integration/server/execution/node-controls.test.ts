@@ -104,7 +104,7 @@ test.each<[string, SystemPod]>([
 ])('keeps the fix, and reports its recovery later, if a system pod %s', async (_, system) => {
   const { server, waitForVerdict } = await applyFix(system);
   expect(await waitForVerdict(0)).toMatchObject({
-    verdict: 'inconclusive',
+    verdict: 'unverified',
     reason: 'disturbed',
     message: expect.stringContaining('kube-system/coredns-1'),
   });

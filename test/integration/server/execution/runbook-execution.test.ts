@@ -326,8 +326,8 @@ test.each([
 const outputCheck = `  - { name: Moved on, http: { url: '/jobs/\${{ steps.find.outputs.job }}' }, expect: result.json.ok }`;
 
 test.each([
-  ['passed before it ran', 'unverified', true, ''],
-  ['passed before it ran, or could not run then', 'unverified', true, outputCheck],
+  ['passed before it ran', 'looks_healthy', true, ''],
+  ['passed before it ran, or could not run then', 'looks_healthy', true, outputCheck],
   ['failed before it ran, or could not run then', 'recovered', false, outputCheck],
 ] as const)('a runbook whose checks %s is %s', async (_, outcome, wasHealthy, check) => {
   const { server, fire } = await setUp({ runbook: withoutCheckpoints + check, wasHealthy });

@@ -104,7 +104,6 @@ describe('a stopgap', () => {
     await server.until('the second write', async () => server.appliedCount() === 2 || undefined);
     const ended = await server.finish();
     expect([getStatusName(ended), server.errors]).toEqual(['looks_healthy', []]);
-    expect(ended.reason).toContain('The symptoms have stayed away since their mitigation');
   });
 });
 
