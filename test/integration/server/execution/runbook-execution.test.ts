@@ -219,7 +219,7 @@ const decide = (server: Server, request: ApprovalRequest, fields: object, as: 'a
 const skip = { verdict: 'approved', skipStep: true };
 
 test.each([
-  ['looks_healthy', true, ['POST /seek {"to":8}']],
+  ['recovered', true, ['POST /seek {"to":8}']],
   ['rolled_back', false, ['POST /seek {"to":8}', 'POST /rewind']],
 ] as const)('a skipped step is neither run nor undone in a run that is %s', async (outcome, ok, writes) => {
   const { api, server, fire } = await setUp({

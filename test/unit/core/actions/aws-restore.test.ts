@@ -5,6 +5,7 @@ import type { AwsResourceEvidence, AwsSettings } from '../../../../src/contracts
 import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
 import { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import { describeDecision } from '../../../../src/contracts/decision/view.ts';
+import { isStillMeasured } from '../../../../src/contracts/remediation/verification.ts';
 import { suspectChange, toUndoCall } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { diffSettings, maskSettings } from '../../../../src/core/evidence/aws/settings.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
@@ -324,14 +325,18 @@ const phases = (usual: number, failing: number, fixed: number) => (age: number) 
 test.for([
   ['serves without errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 0) }), 'recovered'],
   ['has its usual errors', lambda({}, { Invocations: 100, Errors: phases(10, 90, 12) }), 'recovered'],
-  ['has fewer errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 30) }), 'pending'],
-  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'inconclusive'],
+  ['has fewer errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 30) }), 'still_failing'],
+  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'pending'],
   ['is still being updated', lambda({ status: 'UPDATING' }, { Invocations: 100 }), 'pending'],
-  ['is throttled as before', lambda({}, { Invocations: phases(100, 0, 0), Throttles: phases(0, 90, 90) }), 'no_effect'],
+  [
+    'is throttled as before',
+    lambda({}, { Invocations: phases(100, 0, 0), Throttles: phases(0, 90, 90) }),
+    'still_failing',
+  ],
   [
     'is polled, but delivers nothing',
     queue({}, { NumberOfMessagesReceived: phases(600, 0, 0), NumberOfEmptyReceives: 30 }),
-    'inconclusive',
+    'pending',
   ],
   [
     'has as many throttled writes, among far more reads',
@@ -339,14 +344,18 @@ test.for([
       { hasTargetTracking: false },
       { ConsumedReadCapacityUnits: 90_000, WriteThrottleEvents: phases(0, 700, 700) },
     ),
-    'no_effect',
+    'still_failing',
   ],
   [
     'is throttled twice as often',
     lambda({}, { Invocations: phases(100, 50, 0), Throttles: phases(0, 50, 100) }),
     'worse',
   ],
-  ['is hardly invoked', lambda({}, { Invocations: phases(1000, 1000, 20), Errors: phases(0, 300, 0) }), 'inconclusive'],
+  [
+    'serves far fewer requests',
+    lambda({}, { Invocations: phases(1000, 1000, 20), Errors: phases(0, 300, 0) }),
+    'recovered',
+  ],
   [
     'may hang for longer',
     lambda({ timeoutSeconds: 600 }, { Invocations: 100, Errors: phases(0, 30, 0) }),
@@ -362,7 +371,7 @@ test.for([
   [
     'is steady after some failed starts',
     service({ deployments: [{ ...deployment, failed: 3 }] }),
-    'recovered',
+    'looks_healthy',
     { running: 0 },
   ],
 ] as const)('verifies a restored resource that %s', async ([, resource, verdict, earlierState]) => {
@@ -378,7 +387,7 @@ test.for([
   };
   const { started, check } = await measureFix(plan, toMoment(5, { ...resource.state, ...earlierState }));
   let verification = started;
-  for (let age = 5; age >= 0 && verification.verdict === 'pending'; age--) verification = await check(toMoment(age));
+  for (let age = 5; age >= 0 && isStillMeasured(verification); age--) verification = await check(toMoment(age));
   expect(verification.verdict, verification.message).toBe(verdict);
 });
 

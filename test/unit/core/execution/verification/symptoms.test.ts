@@ -8,7 +8,7 @@ import { toProbeState } from '../../../../../src/core/execution/verification/rea
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
 import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
-import { buildTarget, pod, ranAt, record, runToVerdict, type Shop, shop, startFix, toMoment } from './fixtures.ts';
+import { buildTarget, pod, ranAt, record, runToVerdict, type Shop, shop } from './fixtures.ts';
 
 function planAction(id: string) {
   const built = buildPlan({
@@ -36,40 +36,24 @@ describe("the alert's Service, which does not select the plan's target", () => {
   });
 
   test.each<[string, boolean, Partial<Shop>, object]>([
-    ['gets its first endpoint', false, withEndpoint(true), { verdict: 'recovered' }],
+    ['gets its first endpoint', false, withEndpoint(true), { verdict: 'looks_healthy' }],
     [
       'still has no endpoint',
       false,
       withEndpoint(false),
-      { verdict: 'no_effect', message: expect.stringContaining('no ready') },
+      { verdict: 'still_failing', message: expect.stringContaining('no ready') },
     ],
-    ['cannot be read', false, { forbiddenKinds: ['EndpointSlice'] }, { verdict: 'inconclusive', reason: 'unreadable' }],
-    ['always had an endpoint', true, withEndpoint(true), { verdict: 'inconclusive', reason: 'no_symptom' }],
+    ['cannot be read', false, { forbiddenKinds: ['EndpointSlice'] }, { verdict: 'unverified', reason: 'unreadable' }],
+    ['always had an endpoint', true, withEndpoint(true), { verdict: 'looks_healthy' }],
   ])('%s', async (_, wasReady, after, expected) => {
     expect(await runToVerdict(() => after, { alert, before: withEndpoint(wasReady) })).toMatchObject(expected);
   });
 });
 
-describe('a failure that took a while to appear', () => {
-  test('must stay away for two of its intervals if they exceed an hour, and that is no evidence for the fix', async () => {
-    async function checkAt(end: number, ready: number) {
-      const { check } = await startFix({ before: { ready } });
-      for (let seconds = 10; seconds < end; seconds += 600) await check(toMoment(shop(), seconds));
-      return check(toMoment(shop(), end));
-    }
-    expect(await checkAt(8009, 0)).toMatchObject({
-      verdict: 'inconclusive',
-      message: expect.stringContaining('must stay healthy'),
-    });
-    expect(await checkAt(8010, 0)).toMatchObject({ verdict: 'recovered' });
-    expect(await checkAt(8010, 2)).toMatchObject({ verdict: 'inconclusive', reason: 'no_symptom' });
-  });
-
-  test('does not delay the verdict on a restart of pods that never ended a run', async () => {
-    const before = { pods: ['a', 'b'].map((name) => pod(name, { created: -600, startedAt: -600 })) };
-    const result = await runToVerdict(() => ({}), { plan: planAction('workload.restart'), before });
-    expect(result).toMatchObject({ verdict: 'recovered', seconds: 70 });
-  });
+test('the restart of pods that never ended a run has its verdict after one window', async () => {
+  const before = { pods: ['a', 'b'].map((name) => pod(name, { created: -600, startedAt: -600 })) };
+  const result = await runToVerdict(() => ({}), { plan: planAction('workload.restart'), before });
+  expect(result).toMatchObject({ verdict: 'looks_healthy', seconds: 70 });
 });
 
 test.each([
@@ -109,7 +93,7 @@ test('a volume whose usage could not be read before the fix is looked at again',
   const pods = shop().pods.map(mount);
   const fix = { plan: planAction('workload.restart'), before: { pods, source: down } };
   expect(await runToVerdict(() => ({ pods, source: full }), fix)).toMatchObject({
-    verdict: 'inconclusive',
+    verdict: 'still_failing',
     message: expect.stringContaining('shop/data'),
   });
 });
