@@ -1,4 +1,5 @@
 // The fields that only some access logs have: who sent a request, and how long its answer took.
+import { compileTrustedPattern } from '../../../contracts/common/text.ts';
 import type { LogEntry } from './entries.ts';
 
 /** A user agent starts with a product and its version. Mendgate's has no version. */
@@ -15,7 +16,7 @@ const durations = [
   `[ |]${amount} ?${unit}`,
   `" \\d{1,12} \\d{1,12} ${amount} (?:\\d{1,12}|-) "`,
   ' (?<value>\\d{1,5}\\.\\d{3})(?: |$)',
-].map((pattern) => new RegExp(pattern, 'i'));
+].map((pattern) => compileTrustedPattern(pattern, 'i'));
 const unitMilliseconds: Record<string, number> = { ns: 1e-6, us: 1e-3, ms: 1, s: 1000 };
 /** No server waits for 100 seconds as often as it answers in 0.1 ms, so a larger whole number is in nanoseconds. */
 const minNanoseconds = 100_000;

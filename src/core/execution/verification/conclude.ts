@@ -1,8 +1,9 @@
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { isUndoneByUser } from '../../../contracts/remediation/step.ts';
+import { hasRollback, isUndoneByUser } from '../../../contracts/remediation/step.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { mayBeMasked } from '../../../contracts/remediation/verification.ts';
 import { hasEndedByItself } from './credit.ts';
 import { recheckSeconds } from './schedule.ts';
 
@@ -20,6 +21,9 @@ export function concludeVerification(plan: Plan, verification: Verification): Co
       if (reason !== 'other_fault') return { next: 'close', update: toRecovered(plan, verification) };
       return { next: 'close', update: { ...toRecovered(plan, verification), outcome: 'kept' }, mayRecover: true };
     case 'still_failing':
+      // A later plan can undo any other step, but only this one can run a runbook's own rollback commands.
+      if (plan.steps.some((step) => step.type === 'runbook.step' && hasRollback(step)) && !mayBeMasked(verification))
+        return offerRollback(message, 'It has not ended the failures.');
       return { next: 'close', update: { outcome: 'kept', reason: message } };
     case 'worse':
       return rollBack(plan, verification);
@@ -54,11 +58,15 @@ function rollBack(plan: Plan, { message }: Verification): Conclusion {
   // A user is asked to undo their own steps in any case.
   const steps = plan.steps.filter((step) => !isUndoneByUser(step));
   if (!steps.some((step) => step.confirmRollback)) return { next: 'roll_back', update: { reason: message } };
+  return offerRollback(message, 'More fails than before it.');
+}
+
+function offerRollback(message: string, summary: string): Conclusion {
   const keepChange = { label: 'Keep the change', next: 'close' } as const;
   const confirmation: Confirmation = {
     topic: 'rollback offer',
     message: `Roll back the change? ${message}`,
-    chatMessage: 'Roll back the change? More fails than before it.',
+    chatMessage: `Roll back the change? ${summary}`,
     approved: { label: 'Roll back', next: 'roll_back' },
     rejected: keepChange,
     expired: keepChange,

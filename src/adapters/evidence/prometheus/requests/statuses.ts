@@ -1,3 +1,4 @@
+import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
 // Finds the labels that hold the status and the route of a request, and tells what a status means.
 
 /** The labels of one series. */
@@ -20,7 +21,7 @@ const grpcStatus = `${rejectedStatuses}|[0-9]|1[0-6]|unknown|deadline_?exceeded|
 /** The last words of labels that name a route, from templates to literal paths. */
 const routeWords = ['route', 'uri', 'handler', 'view', 'path', 'url'];
 
-const matches = (value: string, pattern: string): boolean => new RegExp(`^(?:${pattern})$`, 'i').test(value);
+const matches = (value: string, pattern: string): boolean => compileTrustedPattern(`^(?:${pattern})$`, 'i').test(value);
 const getServedPattern = ({ isGrpc }: StatusLabel): string => (isGrpc ? `${servedStatuses}|0` : servedStatuses);
 const getRejectedPattern = ({ isGrpc }: StatusLabel): string =>
   isGrpc ? `${rejectedStatuses}|${rejectedGrpcNumbers}` : rejectedStatuses;
