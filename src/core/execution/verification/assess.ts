@@ -1,16 +1,7 @@
 // Gives every verdict on a fix. docs/concepts/verification.md has the same rows in the same order.
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { findDisturbance, lingeringSeconds } from './controls.ts';
-import {
-  type Course,
-  getStateSeconds,
-  isDraining,
-  isFailing,
-  isQuiet,
-  listCourses,
-  wasBad,
-  wasGood,
-} from './course.ts';
+import { type Course, getStateSeconds, isDraining, isFailing, isQuiet, listCourses, wasGood } from './course.ts';
 import { showsHarm } from './harm.ts';
 import { describeDisturbance, describeHealth, describeProblems, describeRecovery, describeWait } from './messages.ts';
 import { getRemainingSeconds, hasPassed, listRunsToConfirm, maxConfirmSeconds } from './rule.ts';
@@ -63,7 +54,7 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
   const { rollout, settings } = evidence;
   const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
   if (affected.length === 0) return notVerified('unmeasured', 'nothing measures the result of this plan');
-  const neighbors = courses.filter((course) => course.indicator.relation === 'neighbor' && !wasBad(course));
+  const neighbors = courses.filter(({ indicator }) => indicator.relation === 'neighbor');
   const doubts = [...affected, ...neighbors].filter((course) => !isQuiet(course, settings.stabilityWindowSeconds));
   const [run] = listRunsToConfirm(affected, settings);
   const [otherFault] = courses.filter(({ indicator, now }) => indicator.relation === 'other_fault' && now === 'bad');

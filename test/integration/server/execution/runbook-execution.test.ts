@@ -301,9 +301,14 @@ test('a run that is stopped keeps its changes and is not called recovered', asyn
 });
 
 test.each([
-  ['rolled_back', 'an error in the output', { error: 'busy' }, ['POST /pause', 'POST /resume']],
-  ['kept', 'checks that still fail', { ok: false }, ['POST /pause', 'POST /seek {"to":8}']],
-] as const)('an unattended run is %s after %s', async (outcome, _, fault, writes) => {
+  ['an error in the output', false, { error: 'busy' }, ['POST /pause', 'POST /resume']],
+  [
+    'checks that still fail',
+    true,
+    { ok: false },
+    ['POST /pause', 'POST /seek {"to":8}', 'POST /rewind', 'POST /resume'],
+  ],
+] as const)('an unattended run is rolled back after %s, and asks first: %s', async (_, asks, fault, writes) => {
   const { api, server, fire } = await setUp({
     runbook: withoutCheckpoints,
     respond: () => ({ ...reply, ...fault }),
@@ -317,9 +322,10 @@ test.each([
     }),
   });
   await fire();
-  expect((await server.finish(outcome)).mode).toBe('automatic');
+  if (asks) await server.answer(await server.nextRequest());
+  await server.finish('rolled_back');
   expect(api.listWrites()).toEqual(writes);
-  expect(server.published.map(({ event }) => event)).not.toContain('approval_requested');
+  expect(server.published.some(({ event }) => event === 'approval_requested')).toBe(asks);
   expect((await server.incident()).status).toBe('escalated');
 });
 

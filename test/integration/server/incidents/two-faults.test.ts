@@ -203,15 +203,18 @@ describe('a second fault without an alert', () => {
     expect((await server.fix('cart', cart)).incident.status).toBe('recovered');
   });
 
-  test('does not hold back the recovery of the requests if it is only an error that a dependency logs', async () => {
+  test('holds back the recovery for as long as a dependency logs a new error of the diagnosis', async () => {
+    let isFailing = true;
     const log: Surroundings['log'] = (workload, age) => {
       if (workload !== 'checkout') return undefined;
-      return age < 200 ? 'ERROR the ledger is out of balance' : chatter;
+      return isFailing && age < 200 ? 'ERROR the ledger is out of balance' : chatter;
     };
     const server = await start([], memory, { log });
     const web = { alertname: 'HighErrorRate', namespace: 'shop', service: 'web' };
     await server.fire(web);
-    expect((await server.fix('cart', web)).incident.status).toBe('recovered');
+    expect((await server.fix('cart', web)).incident.reason).toMatch(/checkout still logs .*out of balance/);
+    isFailing = false;
+    await server.reach('recovered');
   });
 
   test('keeps a fix whose ready pods fail their requests, because the other fault can explain that', async () => {
