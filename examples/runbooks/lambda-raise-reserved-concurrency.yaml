@@ -43,8 +43,7 @@ steps:
         input:
           FunctionName: ${{ params.function_name }}
           ReservedConcurrentExecutions: ${{ steps.limit.outputs.before }}
-# This check cannot show that the throttling has ended, so the incident recovers only once its alarm has returned to OK.
-# A run without an alarm ends as "Applied, not verified".
+# This check cannot show that the throttling has ended, so it cannot confirm a recovery by itself.
 verification:
   - name: The reservation is in effect
     aws:

@@ -113,7 +113,7 @@ export type Precondition = z.infer<typeof Precondition>;
 nameSchema({ Precondition }, 'A finding that is revalidated before a plan is executed.');
 
 const VerificationBase = z.strictObject({
-  /** The longest observed interval between failures. The stability window must exceed it. */
+  /** The longest observed interval between two crashes. Pods that stay up for less may be only between crashes. */
   longestGapSeconds: z.number().optional(),
   /** Service probes that must pass too. */
   probes: z.array(Probe).max(30).optional(),

@@ -44,7 +44,7 @@ export const Indicator = z.strictObject({
   isWork: z.literal(true).optional(),
   /** Set if it was measured too briefly before the fix to show how a fault comes and goes. */
   isBaselineShort: z.literal(true).optional(),
-  /** The ID of a more direct indicator. This one is ignored while that one is good or bad. */
+  /** The ID of an indicator that tells more. This one is ignored while that one is good or bad. */
   outrankedBy: z.string().optional(),
   /** For how long after a right fix it can still be bad. A failure in that time only delays the verdict. */
   lagSeconds: z.number().optional(),

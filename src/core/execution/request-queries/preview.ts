@@ -12,8 +12,9 @@ import { assertTenantCluster, listConnectedClusters } from '../../platform/acces
 import { authorizeTarget } from '../../platform/access/tenancy/projects.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import { findHealthChecks, type HealthChecks } from '../verification/readers/health-checks.ts';
 import { countGroup } from '../verification/readers/route-counts.ts';
-import { findHealthChecks, type HealthChecks, toRoute } from '../verification/readers/routes.ts';
+import { toRoute } from '../verification/readers/routes.ts';
 import { listServiceNames, resolveWorkloads } from '../verification/readers/workloads.ts';
 import { minFailures } from '../verification/slots.ts';
 import { coversWorkload, listEntries, prepareQueries } from './select.ts';

@@ -1,6 +1,6 @@
 // Gives every verdict on a fix. docs/concepts/verification.md has the same rows in the same order.
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { findDisturbance, lingeringSeconds } from './controls.ts';
+import { findDisturbance, isLingering } from './controls.ts';
 import { type Course, getStateSeconds, isDraining, isFailing, isQuiet, listCourses, wasGood } from './course.ts';
 import { showsHarm } from './harm.ts';
 import { describeDisturbance, describeHealth, describeProblems, describeRecovery, describeWait } from './messages.ts';
@@ -12,9 +12,9 @@ const lostSeconds = 120;
 
 /** Judges a fix by its measurements. It is pure, so the evidence in an exported incident gives the same verdict again. */
 export function assess(evidence: RecoveryEvidence): Assessment {
-  const { rollout, elapsedSeconds } = evidence;
+  const { rollout } = evidence;
   const disturbance = findDisturbance(evidence);
-  const isDisturbed = disturbance !== undefined && elapsedSeconds - disturbance.endedAt < lingeringSeconds;
+  const isDisturbed = disturbance !== undefined && isLingering(disturbance, evidence);
   const courses = listCourses(evidence, isDisturbed ? 0 : disturbance?.endedAt);
   const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
   const harmed = affected.filter((course) => showsHarm(course, rollout));
@@ -125,7 +125,7 @@ const notVerified = (reason: Assessment['reason'], problems: string): Assessment
  */
 export function hasFaultReturned(evidence: RecoveryEvidence, wasReleased = false): boolean {
   const disturbance = findDisturbance(evidence);
-  if (disturbance && evidence.elapsedSeconds - disturbance.endedAt < lingeringSeconds) return false;
+  if (disturbance && isLingering(disturbance, evidence)) return false;
   // Over the whole watch, even a healthy service has a few bad slots.
   const isBack = (course: Course) =>
     course.indicator.kind === 'cause'

@@ -19,6 +19,10 @@ export const findDisturbance = ({ indicators }: Pick<RecoveryEvidence, 'indicato
     .map((control) => ({ control, endedAt: control.measurements.findLast(isBad)?.to ?? 0 }))
     .sort((a, b) => b.endedAt - a.endedAt)[0];
 
+/** Whether a disturbance is so recent that it may explain what fails now. */
+export const isLingering = ({ endedAt }: Disturbance, { elapsedSeconds }: RecoveryEvidence): boolean =>
+  elapsedSeconds - endedAt < lingeringSeconds;
+
 /** Whether a control has failed since the plan started. */
 export const wasDisturbed = (evidence: RecoveryEvidence): boolean => findDisturbance(evidence) !== undefined;
 

@@ -7,9 +7,11 @@ import { selectBefore, selectSince, sumSeconds, sumTotals } from './timeline.ts'
 export const slotSeconds = 15;
 /** Every service fails a request now and then, so fewer failures than this are no pattern. */
 export const minFailures = 3;
-/** An answer is far slower than usual if it takes this many times as long as nearly all did, and users notice that. */
-export const slow = { factor: 5, quantile: 0.95, minMilliseconds: 1000 };
+/** An answer usually takes as long as this quantile of the earlier ones. */
+export const usualQuantile = 0.95;
 
+/** An answer is far slower than usual if it takes this many times as long, and users notice that. */
+const slow = { factor: 5, minMilliseconds: 1000 };
 /** A slot is bad if the usual share of failures explains it less often than this. */
 const badChance = 0.05;
 /** The usual share is an estimate, and no service is perfect. Even at `min`, one failure in 15 requests is bad. */
@@ -35,6 +37,10 @@ export interface Norm {
 /** Returns the share of failures that counts as usual, given a count from before the incident. */
 export const getUsualShare = ({ failed, total }: Count): number =>
   total > 0 && failed / total <= maxUsualShare ? failed / total : 0;
+
+/** Returns the duration above which an answer is a failure. */
+export const getSlowMilliseconds = (usualMilliseconds: number): number =>
+  Math.max(slow.minMilliseconds, slow.factor * usualMilliseconds);
 
 /** Whether more requests have failed than the usual share explains. */
 export const hasUnusualFailures = (count: Count, usualShare: number): boolean =>

@@ -13,6 +13,7 @@ import { isSameObject } from '../../executors/kubernetes/client.ts';
 import { findOwnQueries } from '../../request-queries/select.ts';
 import { measureRequests, slotSeconds } from '../slots.ts';
 import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
+import { findHealthChecks, type HealthChecks } from './health-checks.ts';
 import {
   assertClockAfterStart,
   findIndicator,
@@ -32,10 +33,9 @@ import {
   failSlowAnswers,
   findBaseline,
   RouteBaseline,
-  type RouteGroup,
   type RouteSlot,
 } from './route-counts.ts';
-import { findHealthChecks, type HealthChecks, toRoute } from './routes.ts';
+import { type RouteGroup, toRoute } from './routes.ts';
 import { listReadyPods, listServiceNames, listWatched } from './workloads.ts';
 
 /** A sample can reach its source this much later than its step. */

@@ -8,7 +8,7 @@ import { toAddress } from '../../../probes/own-requests/address.ts';
 import { keptSeconds, loadBatches, sendDueRequests } from '../../../probes/own-requests/send.ts';
 import { measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
 import { isBad, isConclusive, roundTime, selectBefore, sumSeconds } from '../timeline.ts';
-import { isKubeletPath } from './kubernetes/probe-paths.ts';
+import { isKubeletPath } from './health-checks.ts';
 import {
   assertClockAfterStart,
   baselinePeriod,
@@ -22,7 +22,10 @@ import {
 const id = 'own requests';
 /** A load balancer takes a moment to send requests to new pods. */
 export const probeLagSeconds = 30;
-/** Without a limit from an owner, an answer fails if it takes this many times as long as usual, and at least `minMs`. */
+/**
+ * Without a limit from an owner, an answer fails if it takes this many times as long as usual, and at least `minMs`. That
+ * is more than for users' requests, because only the fastest batch says what is usual, and no slow answer is tolerated.
+ */
 const slowness = { factor: 10, minMs: 2000 };
 
 /** Sends the requests that are due, and measures those since ten minutes before the fix. */

@@ -7,7 +7,7 @@ import { listConfiguredProbes } from '../../../probes/own-requests/address.ts';
 import { prepareProbes, runProbe } from '../../../probes/run-probe.ts';
 import { createProbeContext } from '../../../probes/run-probes.ts';
 import type { CheckContext } from '../context.ts';
-import { isKubeletPath } from './kubernetes/probe-paths.ts';
+import { isKubeletPath } from './health-checks.ts';
 import { coversProbe, probeLagSeconds } from './own-requests.ts';
 import type { Round } from './round.ts';
 import { recordState, type TargetReading, type TargetState } from './target-state.ts';

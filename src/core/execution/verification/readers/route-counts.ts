@@ -2,15 +2,21 @@
 import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import type { RequestSlot } from '../../../platform/ports/evidence-sources.ts';
-import { getUsualShare, hasUnusualFailures, minFailures, type RequestCount, slow } from '../slots.ts';
-import type { HealthChecks } from './routes.ts';
+import {
+  getSlowMilliseconds,
+  getUsualShare,
+  hasUnusualFailures,
+  minFailures,
+  type RequestCount,
+  usualQuantile,
+} from '../slots.ts';
+import type { HealthChecks } from './health-checks.ts';
+import { isChronic, maxRoutes, type RouteGroup } from './routes.ts';
 
 /** Fewer requests do not show how long an answer usually takes. */
 const minTimedRequests = 20;
 /** Usual traffic of this many times the health checks does not fall to their level by chance. */
 const usualTrafficFactor = 2;
-/** Limits the size of the stored record. */
-const maxRoutes = 20;
 
 /** The requests to one route in one slot. The route is empty if the metric has none. */
 export type RouteSlot = RequestSlot & { route: string };
@@ -29,9 +35,6 @@ export const RouteBaseline = z.object({
   others: Usual,
 });
 export type RouteBaseline = z.infer<typeof RouteBaseline>;
-
-/** The two parts of a metric's requests. */
-export type RouteGroup = 'failed' | 'others';
 
 const groupByRoute = (slots: readonly RouteSlot[]) => Map.groupBy(slots, ({ route }) => route);
 const add = (slots: readonly RequestCount[]) => ({
@@ -65,13 +68,10 @@ export function findBaseline(
     })
     .filter(([, failed]) => failed > 0)
     .sort(([, a], [, b]) => b - a);
-  const isChronic = ([route]: [string, number]) => {
-    const count = add(usualByRoute.get(route) ?? []);
-    return count.failed >= minFailures && getUsualShare(count) === 0;
-  };
+  const chronic = failures.filter(([route]) => isChronic(add(usualByRoute.get(route) ?? [])));
   // If no other route has failed, those that failed all along show an outage that began early.
-  const hasNewFault = failures.some((item) => !isChronic(item) && item[1] >= minFailures);
-  const ignored = hasNewFault ? failures.filter(isChronic).slice(0, maxRoutes) : [];
+  const hasNewFault = failures.some((item) => !chronic.includes(item) && item[1] >= minFailures);
+  const ignored = hasNewFault ? chronic.slice(0, maxRoutes) : [];
   // A stray failure on a busy route must not let that route's successes hide the one that really fails.
   const least = Math.min(minFailures, failures[0]?.[1] ?? 0);
   const routes = {
@@ -92,10 +92,10 @@ function findSlowSeconds(slots: readonly RouteSlot[]): number[] {
   const bounds = [...new Set(slots.flatMap(({ slowerThan = [] }) => slowerThan.map(([seconds]) => seconds)))];
   bounds.sort((a, b) => a - b);
   const usual = bounds.find(
-    (bound) => sum(slots.map((slot) => countSlower(slot, bound))) <= (1 - slow.quantile) * total,
+    (bound) => sum(slots.map((slot) => countSlower(slot, bound))) <= (1 - usualQuantile) * total,
   );
   if (total < minTimedRequests || usual === undefined) return [];
-  return bounds.filter((bound) => bound >= Math.max(slow.minMilliseconds / 1000, slow.factor * usual)).slice(0, 1);
+  return bounds.filter((bound) => bound >= getSlowMilliseconds(1000 * usual) / 1000).slice(0, 1);
 }
 
 const countSlower = ({ slowerThan = [] }: RouteSlot, bound = Infinity): number =>

@@ -3,7 +3,6 @@
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
-import type { Pod } from '../../../../../contracts/kubernetes/core.ts';
 import { findClient, findDuration } from '../../../../evidence/logs/access-fields.ts';
 import {
   isMonitoring,
@@ -17,6 +16,7 @@ import { classifyEntry } from '../../../../evidence/logs/severity.ts';
 import { toLogTemplate } from '../../../../evidence/logs/template.ts';
 import { isUncollected } from '../../../../evidence/state/uncollected.ts';
 import { slotSeconds } from '../../slots.ts';
+import { listProbePaths } from '../health-checks.ts';
 import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
 import { listReadyPods } from '../workloads.ts';
 
@@ -73,7 +73,7 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
     ...(period.to < round.elapsedSeconds && { untilSeconds: Math.floor(present - period.to) }),
   });
   const matchLine = createLineMatcher();
-  const probePaths = pods.flatMap(listProbePaths);
+  const probePaths = pods.flatMap(({ spec }) => listProbePaths(spec)).map(normalizePath);
   const events: LogEvent[] = [];
   // If a check is late because the clock has stepped forward, the kubelet counts back to a time before the fix.
   const isLate = period.from >= 0 && period.to - period.from > round.observedSeconds + sampleSeconds;
@@ -113,11 +113,6 @@ function toError(entry: LogEntry, matchLine: ReturnType<typeof createLineMatcher
   const line = normalizeLine(summarizeEntry(entry), 160);
   return { error: { template: toLogTemplate(entry), line, isWarning: severity === 'warning' } };
 }
-
-const listProbePaths = ({ spec }: Pod): string[] =>
-  spec.containers
-    .flatMap(({ readinessProbe, livenessProbe, startupProbe }) => [readinessProbe, livenessProbe, startupProbe])
-    .flatMap((probe) => (probe?.httpGet ? normalizePath(`/${probe.httpGet.path ?? ''}`.replace('//', '/')) : []));
 
 /**
  * Whether a request says no more than the pod's readiness, or is measured as one of Mendgate's own. Users request `/`

@@ -144,7 +144,7 @@ function defineIndicators({ object, relation }: WatchedWorkload, state: LogBasel
       name: `the other logged requests to ${label}`,
       kind: 'requests',
     },
-    measure: (log, earlier) => measureLoggedRequests(log, earlier, requests, 'other'),
+    measure: (log, earlier) => measureLoggedRequests(log, earlier, requests, 'others'),
   };
   const counted = requests.failedRoutes ? [work, otherRoutes] : [work];
   if (relation === 'control') return counted;

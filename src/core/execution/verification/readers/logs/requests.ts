@@ -1,13 +1,15 @@
 // Counts the requests in an access log. Only those to the routes that failed before a fix can confirm a recovery.
+
 import { quantile } from 'simple-statistics';
 import * as z from 'zod';
 import { formatCount, truncateText } from '../../../../../contracts/common/text.ts';
 import type { Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { clientClosedStatus } from '../../../../evidence/logs/entries.ts';
 import type { Count } from '../../significance.ts';
-import { getUsualShare, measureRequests, minFailures, slow } from '../../slots.ts';
+import { getSlowMilliseconds, getUsualShare, measureRequests, minFailures, usualQuantile } from '../../slots.ts';
 import { selectBefore, selectSince, sumTotals } from '../../timeline.ts';
 import type { Sample } from '../round.ts';
+import { isChronic, maxRoutes, type RouteGroup } from '../routes.ts';
 import { type Log, type LogEvent, type LoggedRequest, splitLog } from './events.ts';
 
 /** A route is one kind of client and the first `depth` segments of a path. */
@@ -29,16 +31,13 @@ export const RequestBaseline = z.object({
   /** A slower answer is a failure. */
   maxMilliseconds: z.number().exactOptional(),
   /** The usual share of failures of each group. Absent if no earlier log has a request. */
-  usualShares: z.object({ failed: z.number(), other: z.number() }).exactOptional(),
+  usualShares: z.object({ failed: z.number(), others: z.number() }).exactOptional(),
   /** Whether it rejected nearly all requests before the fix too. */
   wasRejecting: z.boolean(),
 });
 export type RequestBaseline = z.infer<typeof RequestBaseline>;
 
-/** The requests to the routes that failed, or the rest. */
-export type RouteGroup = 'failed' | 'other';
-
-const limits = { routes: 20, depth: 6 };
+const maxDepth = 6;
 /** Some clients always leave early. Without an earlier log, up to this share of them is taken to be usual. */
 const defaultAbandonedShare = 0.05;
 /** Clients cause some 4xx responses. With more than this share, the workload rejects what it should serve. */
@@ -52,7 +51,7 @@ const isRejecting = (requests: readonly LoggedRequest[]): boolean =>
   requests.filter(isRejected).length > maxRejectedShare * requests.length;
 const hasFailed = (request: LoggedRequest, maxMilliseconds = Infinity): boolean =>
   request.status >= 500 || isAbandoned(request) || (request.milliseconds ?? 0) > maxMilliseconds;
-const toRoute = ({ client = '', path }: LoggedRequest, depth: number): string =>
+const toRouteKey = ({ client = '', path }: LoggedRequest, depth: number): string =>
   `${client} ${path.split('/', depth + 1).join('/')}`;
 
 /** A request that was rejected shows neither that the workload fails nor that it works. */
@@ -64,8 +63,8 @@ function count(requests: readonly LoggedRequest[], maxMilliseconds: number | und
 function select(requests: readonly LoggedRequest[], routes: Routes | undefined, group: RouteGroup): LoggedRequest[] {
   if (routes === undefined) return group === 'failed' ? [...requests] : [];
   return requests.filter((request) => {
-    const route = toRoute(request, routes.depth);
-    return routes.keys.includes(route) ? group === 'failed' : group === 'other' && !routes.ignored.includes(route);
+    const route = toRouteKey(request, routes.depth);
+    return routes.keys.includes(route) ? group === 'failed' : group === 'others' && !routes.ignored.includes(route);
   });
 }
 
@@ -73,9 +72,8 @@ function select(requests: readonly LoggedRequest[], routes: Routes | undefined, 
 export function buildRequestBaseline(events: readonly LogEvent[], usualEvents: readonly LogEvent[]): RequestBaseline {
   const [requests, usual] = [listRequests(events), listRequests(usualEvents)];
   // Some answers during the incident may be slow by nature, so only the slowest says what is usual.
-  const usualMilliseconds = getDuration(usual, slow.quantile) ?? getDuration(requests, 1);
-  const maxMilliseconds =
-    usualMilliseconds === undefined ? undefined : Math.max(slow.minMilliseconds, slow.factor * usualMilliseconds);
+  const usualMilliseconds = getDuration(usual, usualQuantile) ?? getDuration(requests, 1);
+  const maxMilliseconds = usualMilliseconds === undefined ? undefined : getSlowMilliseconds(usualMilliseconds);
   const failedRoutes = findFailedRoutes(requests, usual, maxMilliseconds);
   const getShare = (group: RouteGroup) => getUsualShare(count(select(usual, failedRoutes, group), maxMilliseconds));
   const selected = select(requests, failedRoutes, 'failed');
@@ -83,7 +81,7 @@ export function buildRequestBaseline(events: readonly LogEvent[], usualEvents: r
     ...(failedRoutes && { failedRoutes }),
     ...(failedRoutes && selected.length < requests.length && { routesLabel: formatRoutes(failedRoutes) }),
     ...(maxMilliseconds && { maxMilliseconds }),
-    ...(usual.length > 0 && { usualShares: { failed: getShare('failed'), other: getShare('other') } }),
+    ...(usual.length > 0 && { usualShares: { failed: getShare('failed'), others: getShare('others') } }),
     wasRejecting: isRejecting(selected),
   };
 }
@@ -93,7 +91,10 @@ function getDuration(requests: readonly LoggedRequest[], share: number): number 
   return durations.length > 0 ? quantile(durations, share) : undefined;
 }
 
-/** Finds the routes that show the fault. One that fails much less often, or that always fails, would hide its end. */
+/**
+ * Finds the routes that show the fault. One that fails much less often, or that always fails, would hide its end. Unlike
+ * a metric, the log of new pods has no earlier time that shows which failures are usual, so routes are compared with each other.
+ */
 function findFailedRoutes(
   requests: readonly LoggedRequest[],
   usual: readonly LoggedRequest[],
@@ -101,13 +102,11 @@ function findFailedRoutes(
 ): Routes | undefined {
   const depth = chooseDepth(requests.filter((request) => hasFailed(request, maxMilliseconds)));
   const countRoutes = (items: readonly LoggedRequest[]) =>
-    [...Map.groupBy(items, (item) => toRoute(item, depth))].map(([key, own]) => ({
+    [...Map.groupBy(items, (item) => toRouteKey(item, depth))].map(([key, own]) => ({
       key,
       ...count(own, maxMilliseconds),
     }));
-  const ignored = countRoutes(usual).flatMap((route) =>
-    route.failed >= minFailures && getUsualShare(route) === 0 ? route.key : [],
-  );
+  const ignored = countRoutes(usual).flatMap((route) => (isChronic(route) ? route.key : []));
   const routes = countRoutes(requests)
     .filter(({ key, failed }) => failed > 0 && !ignored.includes(key))
     .map(({ key, failed, total }) => ({ key, failed, share: failed / total }))
@@ -115,14 +114,14 @@ function findFailedRoutes(
   const [main] = routes;
   if (main === undefined) return undefined;
   const keys = routes.flatMap(({ key, share }) => (share >= main.share / 2 ? key : []));
-  return { depth, keys: keys.slice(0, limits.routes), ignored: ignored.slice(0, limits.routes) };
+  return { depth, keys: keys.slice(0, maxRoutes), ignored: ignored.slice(0, maxRoutes) };
 }
 
 /** A name in a path makes each request unique, so paths are shortened until they repeat. */
 function chooseDepth(failures: readonly LoggedRequest[]): number {
-  const maxRoutes = Math.min(limits.routes, Math.max(1, failures.length / 2));
-  let depth = limits.depth;
-  while (depth > 0 && new Set(failures.map((request) => toRoute(request, depth))).size > maxRoutes) depth--;
+  const limit = Math.min(maxRoutes, Math.max(1, failures.length / 2));
+  let depth = maxDepth;
+  while (depth > 0 && new Set(failures.map((request) => toRouteKey(request, depth))).size > limit) depth--;
   return depth;
 }
 
@@ -151,7 +150,7 @@ export function measureLoggedRequests(
     return [{ from, to, ...describeRejection(requests, label) }];
 
   // A health check that failed too must not stand in for requests that now hang, so the main route must answer first.
-  const isMain = (request: LoggedRequest) => toRoute(request, failedRoutes?.depth ?? 0) === failedRoutes?.keys[0];
+  const isMain = (request: LoggedRequest) => toRouteKey(request, failedRoutes?.depth ?? 0) === failedRoutes?.keys[0];
   const hasAnswered = requests.some(isMain) || sumTotals(selectSince(selectBefore(earlier, from), 0)) > 0;
   const isWaiting = group === 'failed' && failedRoutes !== undefined && from >= 0 && !hasAnswered;
   const counts = splitLog(log).map(({ events, ...slot }) => {
