@@ -203,18 +203,15 @@ describe('a second fault without an alert', () => {
     expect((await server.fix('cart', cart)).incident.status).toBe('recovered');
   });
 
-  test('holds back the recovery for as long as a dependency logs a new error of the diagnosis', async () => {
-    let isFailing = true;
+  test('does not hold back the recovery of the requests if it is only an error that a dependency logs', async () => {
     const log: Surroundings['log'] = (workload, age) => {
       if (workload !== 'checkout') return undefined;
-      return isFailing && age < 200 ? 'ERROR the ledger is out of balance' : chatter;
+      return age < 200 ? 'ERROR the ledger is out of balance' : chatter;
     };
     const server = await start([], memory, { log });
     const web = { alertname: 'HighErrorRate', namespace: 'shop', service: 'web' };
     await server.fire(web);
-    expect((await server.fix('cart', web)).incident.reason).toMatch(/checkout still logs .*out of balance/);
-    isFailing = false;
-    await server.reach('recovered');
+    expect((await server.fix('cart', web)).incident.status).toBe('recovered');
   });
 
   test('keeps a fix whose ready pods fail their requests, because the other fault can explain that', async () => {
