@@ -21,13 +21,13 @@ async function runBatch(seeds: readonly number[]): Promise<SimulationResult[]> {
 
 async function main(count: number, firstSeed: number): Promise<void> {
   const seeds = Array.from({ length: count }, (_, index) => firstSeed + index);
-  const totals = { incidents: 0, failed: 0, recovered: 0, writes: 0, crashes: 0, disturbances: 0 };
+  const totals = { incidents: 0, failed: 0, healthy: 0, writes: 0, crashes: 0, disturbances: 0 };
   const work = async () => {
     while (seeds.length > 0) {
       for (const result of await runBatch(seeds.splice(0, batchSize))) {
         totals.incidents += 1;
         totals.failed += Number(result.violations.length > 0);
-        totals.recovered += Number(result.status === 'recovered');
+        totals.healthy += Number(result.status === 'recovered' || result.status === 'looks_healthy');
         totals.writes += result.appliedWrites;
         totals.crashes += result.crashes;
         totals.disturbances += result.disturbances.length;

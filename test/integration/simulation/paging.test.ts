@@ -2,7 +2,6 @@
 
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { scenarios } from '../../../src/adapters/demo/scenarios.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { IncidentStatus } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
@@ -51,8 +50,8 @@ const ways: Record<
   waiting: fixed,
   plan_approval: fixed,
   running: fixed,
-  recovered: fixed,
-  looks_healthy: { scenario: scenarios['demo-command'] },
+  looks_healthy: fixed,
+  recovered: { lastStep: 'applied' },
   closed: fixedExternally,
   withdrawn: { symptom: 'hidden' },
   escalated: { paging: { wrapPorts: failTriage } },
@@ -62,8 +61,8 @@ const ways: Record<
   rolled_back: { lastStep: 'harmful' },
   refused: { paging: { wrapPorts: denyFix } },
   failed: { lastStep: 'harmful', paging: { wrapPorts: denyRollback } },
-  unverified: { paging: { recovery: { alertResolveSeconds: 1 } } },
-  recurred: { paging: { recovery: { alertResolveSeconds: 1 }, relapses: true } },
+  unverified: { control: 'keep' },
+  recurred: { paging: { recovery: { watchSeconds: 300 }, relapses: true } },
   stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
   triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
   confirmation: { lastStep: 'harmful', paging: { recovery: { askBeforeRollback: true } } },

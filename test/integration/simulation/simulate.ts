@@ -103,7 +103,7 @@ export interface SimulationOptions {
     triage?: Partial<DefaultConfig['triage']>;
     policy?: Partial<DefaultConfig['policy']>;
     isKillSwitchOn?: boolean;
-    /** The workload breaks again after the first escalation. */
+    /** The workload breaks again once it looks healthy. */
     relapses?: boolean;
     wrapPorts?: (ports: Ports) => Ports;
   };
@@ -382,7 +382,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
     if (isFiring && (incident?.status === 'closed' || (isHealthyAgain(incident?.status) && !mayRecover)))
       violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
-    if (relapses && incident?.status === 'escalated') {
+    if (relapses && incident?.status === 'looks_healthy') {
       demo.seed(scenario);
       relapses = false;
     }
@@ -672,7 +672,9 @@ function getExpectedResult(
   // Recovery was not verified, so the incident is only closed.
   if (config.fixedExternally) return { writes: [], status: 'closed' };
   if (config.decision === 'rejected' || config.decision === 'none') return { writes: [], status: 'escalated' };
-  if (config.isAssistant) return { writes: [], status: 'recovered' };
+  // Only the whole scenario has a caller whose requests fail.
+  const healthy = config.lastStep === undefined ? 'looks_healthy' : 'recovered';
+  if (config.isAssistant) return { writes: [], status: healthy };
   if (config.control) {
     const plan = {
       isMultiStep: config.lastStep !== undefined,
@@ -683,11 +685,11 @@ function getExpectedResult(
   }
   if (config.decision === 'team') {
     const { status } = checkTeamLog(log);
-    if (status !== 'recovered') return { writes: [], status };
+    if (status === 'escalated') return { writes: [], status };
   }
   if (config.scenario === twoFaults) {
     const fix = listExpectedWrites({ isMultiStep: false, isFixApplied: true, stays: true });
-    return { writes: [...fix, ...fix], status: 'recovered' };
+    return { writes: [...fix, ...fix], status: healthy };
   }
   const isStopped = config.lastStep === 'non-idempotent' && log.some(({ detail }) => detail.verdict === 'rejected');
   const isFixApplied = config.lastStep !== 'denied' && !isStopped;
@@ -696,6 +698,6 @@ function getExpectedResult(
   const writes = listExpectedWrites({ isMultiStep: config.lastStep !== undefined, isFixApplied, stays });
   return {
     writes: Array.from({ length: getAttempts(config) }, () => writes).flat(),
-    status: recovers ? 'recovered' : 'escalated',
+    status: recovers ? healthy : 'escalated',
   };
 }

@@ -82,5 +82,5 @@ export function checkTeamLog(log: readonly AuditEntry[]) {
   const violations = Object.entries(rules ?? {}).flatMap(([rule, isBroken]) => (isBroken ? `a plan ran ${rule}` : []));
   const levels = find('approval_escalated').map(({ subject }) => subject);
   if (new Set(levels).size < levels.length) violations.push('a request was escalated to one level twice');
-  return { violations, status: hasQuorum && !isDeclined ? 'recovered' : 'escalated' } as const;
+  return { violations, status: hasQuorum && !isDeclined ? 'looks_healthy' : 'escalated' } as const;
 }

@@ -55,9 +55,9 @@ function reportResults(results: readonly Result[]): boolean {
   const total = count(counted);
   const withoutHistory = counted.filter(({ scenario }) => listRevisions(scenario).length === 1);
   console.table({ ...table, Total: total, 'Of these, with no earlier revision': count(withoutHistory) });
-  const claimed = results.filter(({ verdict }) => verdict === 'recovered');
+  const claimed = results.filter(({ verdict }) => verdict === 'recovered' || verdict === 'looks_healthy');
   const falseClaims = claimed.filter(({ isRecovered }) => !isRecovered).length;
-  console.log(`Mendgate reported ${claimed.length} recoveries, ${falseClaims} of them wrongly.`);
+  console.log(`Mendgate reported ${claimed.length} fixes as recovered or healthy, ${falseClaims} of them wrongly.`);
   if (falseClaims > 0 || count(results).worse > 0) return false;
   return results.every(({ scenario, isRecovered }) => isRecovered || escalated.includes(scenario.name));
 }

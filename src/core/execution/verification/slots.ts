@@ -14,8 +14,8 @@ export const usualQuantile = 0.95;
 const slow = { factor: 5, minMilliseconds: 1000 };
 /** A slot is bad if the usual share of failures explains it less often than this. */
 const badChance = 0.05;
-/** The usual share is an estimate, and no service is perfect. Even at `min`, one failure in 15 requests is bad. */
-const allowance = { factor: 2, min: 0.003 };
+/** The usual share is an estimate, so it may double, up to `maxRise`. Even at `min`, one failure in 15 requests is bad. */
+const allowance = { min: 0.003, maxRise: 0.1 };
 /** A higher share of failures long before an alert is not usual. It is an outage that began early. */
 const maxUsualShare = 0.25;
 /** Chance leaves out this many expected requests in a row about once in 3,000 times. */
@@ -44,7 +44,7 @@ export const getSlowMilliseconds = (usualMilliseconds: number): number =>
 
 /** Whether more requests have failed than the usual share explains. */
 export const hasUnusualFailures = (count: Count, usualShare: number): boolean =>
-  getChanceOfFailures(count, Math.max(allowance.min, allowance.factor * usualShare)) < badChance;
+  getChanceOfFailures(count, Math.max(allowance.min, usualShare + Math.min(usualShare, allowance.maxRise))) < badChance;
 
 /** Continues a timeline with consecutive slots, and returns their measurements. */
 export function measureRequests(

@@ -160,6 +160,7 @@ test.for<[number, number, number, 'good' | 'bad']>([
   [2, 15, 0.01, 'bad'],
   [150, 10_000, 0.01, 'good'],
   [300, 10_000, 0.01, 'bad'],
+  [400, 1000, 0.2, 'bad'],
   [1e11, 1e12, 0, 'bad'],
 ])('a slot in which %i of %i requests fail, where %f usually do, is %s', ([failed, total, usualShare, expected]) => {
   expect(measureRequests([], [{ from: 0, to: 15, failed, total }], { usualShare })[0]?.is).toBe(expected);
