@@ -591,8 +591,9 @@ async function checkAtEnd(
   const requests = controlEvents.flatMap(listSubjects).length;
   if (config.control && requests !== 1) violations.add(`the request was recorded ${requests} times`);
   const closed = listSubjects('remediation_closed');
-  // An unverified fix that fails later restarts the investigation, which leads to another remediation.
-  const maxOpened = 1 + undos + listSubjects('investigation_restarted').length;
+  // A fix that fails later restarts the investigation or reopens the incident, which leads to another remediation.
+  const reopenings = config.paging?.relapses ? listSubjects('incident_reopened').length : 0;
+  const maxOpened = 1 + undos + reopenings + listSubjects('investigation_restarted').length;
   // Each finding that gets no plan is closed too, without having been opened.
   const opened = listSubjects('remediation_opened');
   const isClosedTwice = new Set(closed).size < closed.length;
