@@ -5,6 +5,7 @@ import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
@@ -216,20 +217,20 @@ describe('a recurrence', () => {
     await server.fire(cart);
     expect(listLimits(await server.decideAll('approved'))).toEqual(['128Mi']);
     const { id, status } = await server.incident();
-    expect(status).toBe('recovered');
+    expect(status).toBe('looks_healthy');
 
     await server.breakCart('200Mi', '128Mi');
     await server.fire(again);
     expect(listLimits(await server.decideAll('approved'))).toEqual(['256Mi']);
     const { remediations, incident } = await server.details((await server.incident()).id);
-    expect(incident).toMatchObject({ id, status: 'recovered' });
-    expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['recovered', 'recurred']);
+    expect(incident).toMatchObject({ id, status: 'looks_healthy' });
+    expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['looks_healthy', 'recurred']);
     expect((await server.get('strategies')).items).toMatchObject([{ counts: { successes: 1, recurrences: 1 } }]);
   });
 
   test.each([
     ['is found by the watch, and stays open although its alert has resolved', 60, 'escalated', 'recurred'],
-    ['is not looked for after the watch', 1900, 'recovered', 'recovered'],
+    ['is not looked for after the watch', 1900, 'looks_healthy', 'looks_healthy'],
   ])('that no alert reports %s', async (_, seconds, status, outcome) => {
     const server = await start({
       config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, watchSeconds: 1800 } }),
@@ -239,7 +240,7 @@ describe('a recurrence', () => {
     await server.decideAll('approved');
     await server.resolve(cart);
     await server.pass(seconds);
-    expect((await server.incident()).status).toBe('recovered');
+    expect((await server.incident()).status).toBe('looks_healthy');
 
     await server.breakCart('200Mi', '128Mi');
     await server.drain();
@@ -261,18 +262,27 @@ describe('a recurrence', () => {
     await server.pass(900);
     server.demo.seed('demo-revision');
     await server.pass(300);
-    expect((await server.incident()).status).toBe('recovered');
+    expect((await server.incident()).status).toBe('looks_healthy');
   });
 
   test('of a fix that was not verified counts against it, and leads to another', async () => {
+    const outage = new MendgateError('Unavailable', 'the API server is down', 'Try again.');
+    let isDown = false;
     const server = await start({
-      config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, alertResolveSeconds: 120 } }),
+      wrapPorts: (ports) => ({
+        ...ports,
+        clusters: { open: (...args) => (isDown ? Promise.reject(outage) : ports.clusters.open(...args)) },
+      }),
     });
     await server.breakCart('100Mi');
     await server.fire(cart);
-    await server.decideAll('approved');
-    expect((await server.incident()).reason).toContain('Applied, not verified');
+    const request = await server.until('a plan', () => findPendingApproval(server));
+    await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+    await server.untilApplied();
+    isDown = true;
+    expect((await server.reach('escalated')).reason).toContain('Not verified');
 
+    isDown = false;
     await server.breakCart('200Mi', '128Mi');
     await server.reach('waiting');
     const { remediations, proposals } = await server.details((await server.incident()).id);
@@ -289,7 +299,7 @@ describe('a recurrence', () => {
       expect(listLimits(await server.decideAll('approved'))).toEqual(['128Mi']);
     }
     const { remediations } = await server.details((await server.incident()).id);
-    expect(remediations.map(({ outcome }) => outcome)).toEqual(['recovered', 'recovered']);
+    expect(remediations.map(({ outcome }) => outcome)).toEqual(['looks_healthy', 'looks_healthy']);
   });
 
   test('after the correlation window is a new incident', async () => {
