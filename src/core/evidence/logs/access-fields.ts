@@ -1,12 +1,18 @@
-// The fields that only some access logs have: who sent a request, and how long its answer took.
+// The fields that only some access logs have: who sent a request, with which method, and how long its answer took.
 import { compileTrustedPattern } from '../../../contracts/common/text.ts';
 import type { LogEntry } from './entries.ts';
 
 /** A user agent starts with a product and its version. Mendgate's has no version. */
 const product = /["=](?!HTTP\/)([A-Za-z][\w.-]{1,40}(?=\/[\dA-Z])|[Mm]endgate(?=[-/ ]))/;
+/** Monitors and crawlers start as a browser does, and name themselves in a comment. */
+const robot = /\(compatible; ?([A-Za-z][\w.-]{1,40})\//;
 
 /** Returns the kind of client that sent a request, such as `Mozilla` or `curl`, if the log names it. */
-export const findClient = ({ line }: LogEntry): string | undefined => product.exec(line)?.[1];
+export const findClient = ({ line }: LogEntry): string | undefined => (robot.exec(line) ?? product.exec(line))?.[1];
+
+/** Returns the method of a request, unless it only reads. */
+export const findWriteMethod = ({ line }: LogEntry): string | undefined =>
+  /(?<![\w/])(?:GET|HEAD|(POST|PUT|PATCH|DELETE))\b/.exec(line)?.[1];
 
 const amount = '(?<value>\\d{1,12}(?:\\.\\d{1,12})?)';
 const unit = '(?<unit>[nuµm]?s)\\b';

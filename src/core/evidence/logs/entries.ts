@@ -54,13 +54,14 @@ const pythonCause = 'The above exception was the direct cause';
 /** Go and logfmt escape the line breaks of a multiline error. */
 const escapedBreak = /(?:\\r)?\\n(?:\\t| {1,20})?/;
 const method = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
-/** Access log formats: Common Log Format, columns (Gin, Fiber), key-value fields, Express, and Macaron (Gitea, Gogs). */
+/** Access log formats: Common Log Format, columns (Gin, Fiber), key-value fields, Express, Macaron and HAProxy. */
 const accessLogPatterns = [
   `"${method} (?<path>\\S{1,2000})(?: HTTP/[\\d.]{1,3})?"[^"]{0,3}(?:\\s|status=)(?<status>\\d{3}|0)\\b`,
   `\\| {1,3}(?<status>\\d{3}) {1,3}\\|.{1,100}\\| {0,3}${method} {1,10}(?:\\| {1,3})?"?(?<path>/[^\\s"]{0,2000})`,
   `\\bmethod="?${method}\\b.{1,80}\\b(?:path|uri|url)="?(?<path>/[^\\s"]{0,2000})[\\s"].{0,160}\\bstatus(?:_code)?="?(?<status>\\d{3})\\b`,
   `^(?:\\d\\S{7,40} )?${method} (?<path>/\\S{0,2000}) (?<status>\\d{3})(?:$| (?:in )?\\d{1,9}(?:\\.\\d{1,9})? ?m?s\\b)`,
   `\\b[Cc]ompleted ${method} (?<path>/\\S{0,2000}) (?:for \\S{1,60} )?(?<status>\\d{3}) [A-Z]`,
+  `/\\+?\\d{1,9} (?<status>\\d{3}) \\+?\\d{1,12} .{1,300} "${method} (?<path>\\S{1,2000}) HTTP/`,
 ].map((pattern) => compileTrustedPattern(pattern));
 const matchAccessLog = (line: string) =>
   accessLogPatterns.map((pattern) => pattern.exec(line)?.groups).find((match) => match !== undefined);
@@ -156,7 +157,8 @@ export function summarizeEntry({ line, exception }: LogEntry): string {
   return prefix + shortenQuote(exception, maxMessageChars - prefix.length, 'start');
 }
 
-const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;
+const monitoringPath =
+  /\/[_-]{0,2}(?:health|read[yi]|live|metrics|ping)(?:ness)?(?:[yz]|[_-]?(?:check|probe|status))?\/?$/i;
 /** Whether an entry is a health check or scrape. They succeed while real requests fail, and arrive without any traffic. */
 export const isMonitoring = ({ request, line }: LogEntry): boolean =>
   request !== undefined &&

@@ -72,7 +72,7 @@ function listMessages(fields: Fields): string[] {
 }
 
 function readFields(parsed: Fields): JsonLogLine {
-  const request = parseRequest(parsed);
+  const request = findRequest(parsed);
   const level =
     getFirstField(parsed, levelKeys) ?? (isRecord(parsed.log) ? parsed.log.level : getImplicitLevel(parsed));
   return {
@@ -148,15 +148,33 @@ function collectStrings(texts: string[], value: unknown, depth: number): void {
     for (const inner of Object.values(value).slice(0, 20)) collectStrings(texts, inner, depth + 1);
 }
 
-function parseRequest(fields: Fields): JsonLogLine['request'] {
-  const inner = [fields, fields.http, fields.req, fields.request, fields.res, fields.response].filter(isRecord);
-  const findField = (...keys: string[]) =>
-    inner.map((nested) => getFirstField(nested, keys)).find((value) => value !== undefined);
-  const code = findField('status', 'statusCode', 'status_code', 'response_code', 'http.resp.status');
-  // Logs are untrusted, and `Number()` throws on an object that cannot be converted to a primitive.
-  const status = typeof code === 'object' ? Number.NaN : Number(code);
-  const path = findField('path', 'uri', 'url', 'request_uri', 'http.req.path');
-  if (findField('method', 'request_method', 'http.req.method') === undefined || typeof path !== 'string')
-    return undefined;
+/** Loggers spell the fields of a request in many ways, so names are compared in lower case and without separators. */
+const requestFields = {
+  method: /^(?:http)?(?:req|request){0,2}method$/,
+  path: /^(?:http)?(?:req|request|url){0,2}(?:path|uri|url)$/,
+  status: /^(?:http)?(?:req|request|res|resp|response|downstream)?(?:status|statuscode|responsecode)$/,
+};
+
+/** Lists the simple values with their full names, the outermost first. */
+function listLeaves(fields: Fields, prefix = '', depth = 0): [name: string, value: unknown][] {
+  const entries = Object.entries(fields)
+    .slice(0, maxLines)
+    .map(([key, value]): [string, unknown] => [prefix + key.toLowerCase().replace(/[._-]/g, ''), value]);
+  const nested = entries.flatMap(([name, value]) =>
+    isRecord(value) && depth < maxDepth ? listLeaves(value, name, depth + 1) : [],
+  );
+  return [...entries.filter(([, value]) => typeof value !== 'object'), ...nested];
+}
+
+/** Finds a request among the fields of a structured line. */
+function findRequest(fields: Fields): JsonLogLine['request'] {
+  const leaves = listLeaves(fields);
+  const findField = (pattern: RegExp) => leaves.find(([name]) => pattern.test(name))?.[1];
+  if (findField(requestFields.method) === undefined) return undefined;
+  const [code, url] = [findField(requestFields.status), findField(requestFields.path)];
+  if (typeof url !== 'string') return undefined;
+  const status = Number(code);
+  // Google Cloud logs the whole URL of an inbound request. Elsewhere, that indicates an outbound one.
+  const path = isRecord(fields.httpRequest) ? url.replace(/^https?:\/\/[^/]{1,300}/, '') || '/' : url;
   return code === 0 || code === '0' || (status >= 100 && status < 600) ? { status, path } : undefined;
 }

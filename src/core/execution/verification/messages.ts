@@ -29,8 +29,10 @@ function describeProblem({ name, kind }: Indicator, timeline: readonly Measureme
   const latest = timeline.findLast(({ is }) => is !== 'good');
   if (latest === undefined) return `there is no measurement of ${name} since the fix took effect`;
   if (latest.is === 'unknown') return latest.message ?? `${name} could not be read`;
-  if (kind !== 'requests' || !isBad(latest)) return latest.message ?? `${name} did not stay healthy`;
-  return `${formatFailedShare(timeline)} of ${name} failed`;
+  const isCounted = kind === 'requests' && isBad(latest);
+  return (
+    latest.message ?? (isCounted ? `${formatFailedShare(timeline)} of ${name} failed` : `${name} did not stay healthy`)
+  );
 }
 
 const formatFailedShare = (timeline: readonly Measurement[]): string =>

@@ -12,6 +12,8 @@ export const usualQuantile = 0.95;
 
 /** An answer is far slower than usual if it takes this many times as long, and users notice that. */
 const slow = { factor: 5, minMilliseconds: 1000 };
+/** New pods can be slow for this long, while they compile code and fill caches. */
+const slowStartSeconds = 120;
 /** A slot is bad if the usual share of failures explains it less often than this. */
 const badChance = 0.05;
 /** The usual share is an estimate, so it may double, up to `maxRise`. Even at `min`, one failure in 15 requests is bad. */
@@ -58,6 +60,24 @@ export function measureRequests(
     timeline.push(count.total > 0 ? measureSlot(count, norm) : measureSilence(timeline, count, norm));
   return timeline.slice(known);
 }
+
+/**
+ * Explains the slots that are bad only because of slow answers. They are pending while the pods may still be starting.
+ *
+ * @param byErrors - The same slots, measured without regard to the time that answers took.
+ */
+export const excuseSlowStart = (
+  measured: readonly Measurement[],
+  byErrors: readonly Measurement[],
+  effectAt: number,
+  label: string,
+): Measurement[] =>
+  measured.map((item, index) => {
+    const { from, to, is } = item;
+    if (is !== 'bad' || byErrors[index]?.is === 'bad') return item;
+    const message = `${label} answers far more slowly than usual`;
+    return from < effectAt + slowStartSeconds ? { from, to, is: 'pending', message } : { ...item, message };
+  });
 
 function measureSlot(count: RequestCount, { usualShare }: Norm): Measurement {
   const { from, to, total, failed } = count;

@@ -11,8 +11,8 @@ import { redactText } from '../../../platform/common/redaction.ts';
 import type { OwnQueries } from '../../../platform/ports/evidence-sources.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 import { findOwnQueries } from '../../request-queries/select.ts';
-import { measureRequests, slotSeconds } from '../slots.ts';
-import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
+import { excuseSlowStart, measureRequests, slotSeconds } from '../slots.ts';
+import { addMeasurements, selectBefore, sumTotals } from '../timeline.ts';
 import { findHealthChecks, type HealthChecks } from './health-checks.ts';
 import {
   assertClockAfterStart,
@@ -40,8 +40,6 @@ import { listReadyPods, listServiceNames, listWatched } from './workloads.ts';
 
 /** A sample can reach its source this much later than its step. */
 const maxDelaySeconds = 120;
-/** New pods can be slow for this long, while they compile code and fill caches. */
-const slowStartSeconds = 120;
 /** What is usual needs no detail. */
 const usualSlotSeconds = 600;
 /** Common steps divide this time, so that the last slot before the fix ends with it. */
@@ -187,13 +185,11 @@ function measureSince(
       const telling = group === 'failed' ? dropUntelling(counts, baseline, answeredRoutes, checks) : counts;
       return measureRequests(earlier, telling, { ...baseline[group], silence });
     }
-    const byErrors = measure(slots);
-    const measured = measure(failSlowAnswers(slots, baseline.slowSeconds)).map((item, index): Measurement => {
-      const isOnlySlow = isBad(item) && byErrors[index]?.is !== 'bad';
-      const isStarting = relation !== 'control' && item.from < (round.rollout.effectAt ?? 0) + slowStartSeconds;
-      const message = `${formatResource(object)} answers far more slowly than usual`;
-      return isOnlySlow && isStarting ? { from: item.from, to: item.to, is: 'pending', message } : item;
-    });
+    const timed = measure(failSlowAnswers(slots, baseline.slowSeconds));
+    const measured =
+      relation === 'control'
+        ? timed
+        : excuseSlowStart(timed, measure(slots), round.rollout.effectAt ?? 0, formatResource(object));
     return [...earlier, ...measured, ...(isStale ? [stale] : [])];
   });
 }

@@ -68,7 +68,7 @@ export function findBaseline(
     })
     .filter(([, failed]) => failed > 0)
     .sort(([, a], [, b]) => b - a);
-  const chronic = failures.filter(([route]) => isChronic(add(usualByRoute.get(route) ?? [])));
+  const chronic = failures.filter(([route]) => isChronic(add(usualByRoute.get(route) ?? []), add(usual).total));
   // If no other route has failed, those that failed all along show an outage that began early.
   const hasNewFault = failures.some((item) => !chronic.includes(item) && item[1] >= minFailures);
   const ignored = hasNewFault ? chronic.slice(0, maxRoutes) : [];

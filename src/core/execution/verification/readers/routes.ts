@@ -15,5 +15,9 @@ export type RouteGroup = 'failed' | 'others';
 export const toRoute = (path: string): string =>
   path.replace(/\?.*/s, '').replace(idSegment, '{id}').slice(0, maxRouteLength);
 
-/** Whether a route always fails, given its count from long before the incident. */
-export const isChronic = (usual: Count): boolean => usual.failed >= minFailures && getUsualShare(usual) === 0;
+/**
+ * Whether a route always fails, given its count and that of all requests from long before the incident. Failures that
+ * are a large share of all requests are an outage that began early.
+ */
+export const isChronic = (usual: Count, allRequests: number): boolean =>
+  usual.failed >= minFailures && getUsualShare(usual) === 0 && getUsualShare({ ...usual, total: allRequests }) > 0;

@@ -31,3 +31,16 @@ test.each<[string, string, string | undefined, number | undefined]>([
   const [entry = expect.unreachable()] = parseLogEntries(line, '2026-03-01T08:00:00.000Z');
   expect([findClient(entry), findDuration(entry)]).toEqual([client, milliseconds && expect.closeTo(milliseconds)]);
 });
+
+test.each([
+  ['Traefik', '{"OriginStatus":0,"DownstreamStatus":503,"RequestMethod":"GET","RequestPath":"/cart"}'],
+  ['ECS', '{"http":{"request":{"method":"GET"},"response":{"status_code":503}},"url":{"path":"/cart"}}'],
+  ['OpenTelemetry', '{"http.request.method":"GET","url.path":"/cart","http.response.status_code":503}'],
+  ['Google Cloud', '{"httpRequest":{"requestMethod":"GET","requestUrl":"https://shop.example/cart","status":503}}'],
+  [
+    'HAProxy',
+    '10.0.0.7:4711 [01/Mar/2026:08:00:00.000] web cart/a 0/0/-1/-1/3 503 217 - - SC-- 1/1/0/0/3 0/0 "GET /cart HTTP/1.1"',
+  ],
+])('reads the status and the path of a request in the format of %s', (_, line) => {
+  expect(parseLogEntries(line, '2026-03-01T08:00:00.000Z')[0]?.request).toEqual({ status: 503, path: '/cart' });
+});

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { toMillis } from '../../../../../src/contracts/common/time.ts';
 import { isStillMeasured } from '../../../../../src/contracts/remediation/verification.ts';
 import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
-import { ranAt, type Shop, shop, startFix, toMoment } from './fixtures.ts';
+import { ranAt, runToVerdict, type Shop, shop, startFix, toMoment } from './fixtures.ts';
 
 const fixSecond = toMillis(ranAt) / 1000;
 
@@ -63,3 +63,15 @@ test.for([
     expect(await verify(bursts, bursts, stepSeconds)).toBe('still_failing');
   },
 );
+
+test('the end of a small fault does not hide an outage that began early', async () => {
+  const countRequests = createRequestCounter((from, to) => [
+    { route: '/cart', ...countSeconds(from, to, steady(0.7)) },
+    {
+      route: '/help',
+      ...countSeconds(from - fixSecond, to - fixSecond, (second) => [5, second > -200 && second < 0 ? 0.5 : 0]),
+    },
+  ]);
+  const state = { ready: 2, source: { countRequests } };
+  expect(await runToVerdict(() => state, { before: state })).toMatchObject({ verdict: 'still_failing' });
+});

@@ -87,6 +87,11 @@ describe('the routes that failed', () => {
     ['a load balancer', { before: requests(502), after: balancer(200, 'ELB-HealthChecker/2.0') }],
     ['an unknown client of the same path', { before: requests(502, '/'), after: balancer(200, 'GoogleHC/1.0') }],
     [
+      'a monitor that starts its name as a browser does',
+      { before: requests(502, '/'), after: balancer(200, 'Mozilla/5.0+(compatible; UptimeRobot/2.0)') },
+    ],
+    ['another method', { before: every(2, nginx(500).replace('GET', 'POST'), requests(200)), after: requests(200) }],
+    [
       'a check that failed too',
       { before: join(requests(502), every(5, nginx(502, '/', 'GoogleHC/1.0'))), after: balancer(200, 'GoogleHC/1.0') },
     ],
@@ -117,6 +122,25 @@ describe('the routes that failed', () => {
     });
   });
 
+  test.each([
+    ['path', requests(500, '/live-scores')],
+    ['client', requests(500, '/cart', 'MyHealthApp/3.1')],
+  ])('still fail if their %s only resembles that of a health check', async (_, log) => {
+    expect(await verify({ before: log, after: log })).toBe('still_failing');
+  });
+
+  test('include one whose outage began early', async () => {
+    const log = (status: number) => join(requests(502), requests(status, '/help'));
+    expect(await verify({ usual: log(200), before: log(500), after: log(200) })).toBe('still_failing');
+  });
+
+  test.each<[string, Log, Log]>([
+    ['most are now rejected', requests(502), join(requests(200), requests(404), requests(404))],
+    ['rejections were the fault, and go on', requests(404), requests(404)],
+  ])('are not healthy if %s', async (_, before, after) => {
+    expect(await verify({ usual: requests(200), before, after })).toBe('unverified');
+  });
+
   test('are not confirmed by rejections', async () => {
     expect(await measure({ before: requests(502), after: requests(404) })).toMatchObject({
       verdict: 'unverified',
@@ -130,11 +154,25 @@ describe('a slow answer', () => {
 
   test.each<[string, Logs, string]>([
     ['is a symptom', { usual: taking('0.020'), before: taking('8.000'), after: taking('0.030') }, 'recovered'],
-    ['is no success', { usual: taking('0.020'), before: requests(502), after: taking('8.000') }, 'still_failing'],
+    [
+      'is no harm while pods start',
+      {
+        usual: taking('0.020'),
+        before: (second) => [nginx(second % 5 ? 200 : 502)],
+        after: (second) => taking(second < 75 ? '3.000' : '0.020')(second),
+      },
+      'recovered',
+    ],
     ['can be usual', { usual: taking('6.000'), before: requests(502), after: taking('8.000') }, 'recovered'],
     ['must be noticeable', { usual: taking('0.002'), before: requests(502), after: taking('0.400') }, 'recovered'],
   ])('%s', async (_, logs, verdict) => {
     expect(await verify(logs)).toBe(verdict);
+  });
+
+  test('is no success, and is not reported as an error', async () => {
+    expect(await measure({ usual: taking('0.020'), before: requests(502), after: taking('8.000') })).toMatchObject({
+      message: 'Still failing: Deployment shop/cart answers far more slowly than usual.',
+    });
   });
 });
 

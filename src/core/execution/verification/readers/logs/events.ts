@@ -3,7 +3,7 @@
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
-import { findClient, findDuration } from '../../../../evidence/logs/access-fields.ts';
+import { findClient, findDuration, findWriteMethod } from '../../../../evidence/logs/access-fields.ts';
 import {
   isMonitoring,
   type LogEntry,
@@ -24,6 +24,8 @@ import { listReadyPods } from '../workloads.ts';
 export interface LoggedRequest {
   status: number;
   path: string;
+  /** Set unless the request only reads. */
+  method: string | undefined;
   client: string | undefined;
   milliseconds: number | undefined;
 }
@@ -104,7 +106,8 @@ function toRequest(entry: LogEntry): LoggedRequest | undefined {
   if (entry.request === undefined) return undefined;
   const { status, path } = entry.request;
   // A connection that has switched protocols is logged when it closes.
-  return { status, path, client: findClient(entry), milliseconds: status < 200 ? undefined : findDuration(entry) };
+  const milliseconds = status < 200 ? undefined : findDuration(entry);
+  return { status, path, method: findWriteMethod(entry), client: findClient(entry), milliseconds };
 }
 
 function toError(entry: LogEntry, matchLine: ReturnType<typeof createLineMatcher>): Pick<LogEvent, 'error'> {
@@ -119,7 +122,7 @@ function toError(entry: LogEntry, matchLine: ReturnType<typeof createLineMatcher
  * too, so that path counts if the log tells them from the kubelet.
  */
 const isHealthCheck = ({ path, client }: LoggedRequest, probePaths: readonly string[]): boolean =>
-  /health|mendgate/i.test(client ?? '') || (probePaths.includes(path) && (path !== '/' || client === undefined));
+  /health.?check|mendgate/i.test(client ?? '') || (probePaths.includes(path) && (path !== '/' || client === undefined));
 
 /** Divides a log into slots. A node's clock can differ from ours, so an entry outside the period counts at its edge. */
 export function splitLog(log: Log): LogPart[] {

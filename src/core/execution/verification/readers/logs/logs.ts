@@ -4,7 +4,7 @@ import { formatResource, type Resource } from '../../../../../contracts/common/r
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
-import { slotSeconds } from '../../slots.ts';
+import { excuseSlowStart, slotSeconds } from '../../slots.ts';
 import { addMeasurements, isBad, selectBefore, selectSince, sumTotals } from '../../timeline.ts';
 import {
   type Definition,
@@ -16,6 +16,7 @@ import {
   recordPeriods,
   toUnreadable,
 } from '../round.ts';
+import type { RouteGroup } from '../routes.ts';
 import { listDiagnosedErrors, listWatched } from '../workloads.ts';
 import { buildErrorBaseline, ErrorBaseline, measureError, measureOtherErrors } from './errors.ts';
 import { type Log, type LogReading, readLogEvents } from './events.ts';
@@ -25,7 +26,7 @@ import { buildRequestBaseline, measureLoggedRequests, RequestBaseline } from './
 const LogBaseline = z.object({ requests: RequestBaseline, errors: ErrorBaseline });
 type LogBaseline = z.infer<typeof LogBaseline>;
 
-const emptyBaseline: LogBaseline = { requests: { wasRejecting: false }, errors: { watched: [], ignored: [] } };
+const emptyBaseline: LogBaseline = { requests: buildRequestBaseline([], []), errors: { watched: [], ignored: [] } };
 
 /** An indicator, and how a log continues its measurements. */
 interface LogIndicator {
@@ -63,7 +64,7 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
   const { object } = workload;
   const stored = LogBaseline.safeParse(findIndicator(round, getRequestsId(object))?.state).data;
   const { baseline, log: before } = stored ? { baseline: stored, log: undefined } : await readBaseline(round, object);
-  const timelines = defineIndicators(workload, baseline).map((indicator) => ({
+  const timelines = defineIndicators(round, workload, baseline).map((indicator) => ({
     ...indicator,
     measurements: findIndicator(round, indicator.definition.id)?.measurements ?? [],
   }));
@@ -127,15 +128,33 @@ async function readBaseline(round: Round, workload: Resource): Promise<{ baselin
   return { baseline: { requests, errors: buildErrorBaseline(logs, usualEvents, quotes) }, log };
 }
 
-function defineIndicators({ object, relation }: WatchedWorkload, state: LogBaseline | undefined): LogIndicator[] {
+function defineIndicators(
+  round: Round,
+  { object, relation }: WatchedWorkload,
+  state: LogBaseline | undefined,
+): LogIndicator[] {
   const { requests, errors } = state ?? emptyBaseline;
   const [key, label] = [toTargetKey(object), formatResource(object)];
   const common = { resource: object, relation, stepSeconds: slotSeconds };
   const name = `the logged requests to ${label}${requests.routesLabel ? ` for ${requests.routesLabel}` : ''}`;
+  const measureGroup =
+    (group: RouteGroup): LogIndicator['measure'] =>
+    (log, earlier) => {
+      const measure = (baseline: RequestBaseline) =>
+        measureLoggedRequests(
+          log,
+          earlier,
+          baseline,
+          group,
+          relation !== 'control' && group === 'failed' ? label : undefined,
+        );
+      if (relation === 'control' || log.from < 0) return measure(requests);
+      const byErrors = measure({ ...requests, maxMilliseconds: Infinity });
+      return excuseSlowStart(measure(requests), byErrors, round.rollout.effectAt ?? 0, label);
+    };
   const work: LogIndicator = {
     definition: { ...common, id: getRequestsId(object), name, kind: 'requests', isWork: true, state },
-    measure: (log, earlier) =>
-      measureLoggedRequests(log, earlier, requests, 'failed', relation === 'control' ? undefined : label),
+    measure: measureGroup('failed'),
   };
   const otherRoutes: LogIndicator = {
     definition: {
@@ -144,7 +163,7 @@ function defineIndicators({ object, relation }: WatchedWorkload, state: LogBasel
       name: `the other logged requests to ${label}`,
       kind: 'requests',
     },
-    measure: (log, earlier) => measureLoggedRequests(log, earlier, requests, 'others'),
+    measure: measureGroup('others'),
   };
   const counted = requests.failedRoutes ? [work, otherRoutes] : [work];
   if (relation === 'control') return counted;

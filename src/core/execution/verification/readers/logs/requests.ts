@@ -12,7 +12,7 @@ import type { Sample } from '../round.ts';
 import { isChronic, maxRoutes, type RouteGroup } from '../routes.ts';
 import { type Log, type LogEvent, type LoggedRequest, splitLog } from './events.ts';
 
-/** A route is one kind of client and the first `depth` segments of a path. */
+/** A route is one kind of client, a method and the first `depth` segments of a path. */
 const Routes = z.object({
   depth: z.int(),
   /** The route that failed most is first. */
@@ -32,27 +32,27 @@ export const RequestBaseline = z.object({
   maxMilliseconds: z.number().exactOptional(),
   /** The usual share of failures of each group. Absent if no earlier log has a request. */
   usualShares: z.object({ failed: z.number(), others: z.number() }).exactOptional(),
-  /** Whether it rejected nearly all requests before the fix too. */
-  wasRejecting: z.boolean(),
+  /** With a higher share of 4xx responses, the workload rejects what it should serve. */
+  maxRejectedShare: z.number(),
 });
 export type RequestBaseline = z.infer<typeof RequestBaseline>;
 
 const maxDepth = 6;
 /** Some clients always leave early. Without an earlier log, up to this share of them is taken to be usual. */
 const defaultAbandonedShare = 0.05;
-/** Clients cause some 4xx responses. With more than this share, the workload rejects what it should serve. */
-const maxRejectedShare = 0.9;
+/** Clients cause some 4xx responses. Their share may rise by `rise`, or reach `max` if the usual one is unknown. */
+const rejection = { rise: 0.5, max: 0.9 };
 
 const listRequests = (events: readonly LogEvent[]): LoggedRequest[] => events.flatMap(({ request }) => request ?? []);
 const isAbandoned = ({ status }: LoggedRequest): boolean => status === clientClosedStatus;
 const isRejected = (request: LoggedRequest): boolean =>
   request.status >= 400 && request.status < 500 && !isAbandoned(request);
-const isRejecting = (requests: readonly LoggedRequest[]): boolean =>
-  requests.filter(isRejected).length > maxRejectedShare * requests.length;
+const getRejectedShare = (requests: readonly LoggedRequest[]): number =>
+  requests.filter(isRejected).length / Math.max(1, requests.length);
 const hasFailed = (request: LoggedRequest, maxMilliseconds = Infinity): boolean =>
   request.status >= 500 || isAbandoned(request) || (request.milliseconds ?? 0) > maxMilliseconds;
-const toRouteKey = ({ client = '', path }: LoggedRequest, depth: number): string =>
-  `${client} ${path.split('/', depth + 1).join('/')}`;
+const toRouteKey = ({ client = '', method, path }: LoggedRequest, depth: number): string =>
+  `${client} ${method ? `${method} ` : ''}${path.split('/', depth + 1).join('/') || '/'}`;
 
 /** A request that was rejected shows neither that the workload fails nor that it works. */
 function count(requests: readonly LoggedRequest[], maxMilliseconds: number | undefined): Count {
@@ -82,8 +82,14 @@ export function buildRequestBaseline(events: readonly LogEvent[], usualEvents: r
     ...(failedRoutes && selected.length < requests.length && { routesLabel: formatRoutes(failedRoutes) }),
     ...(maxMilliseconds && { maxMilliseconds }),
     ...(usual.length > 0 && { usualShares: { failed: getShare('failed'), others: getShare('others') } }),
-    wasRejecting: isRejecting(selected),
+    maxRejectedShare: getMaxRejectedShare(selected, select(usual, failedRoutes, 'failed')),
   };
+}
+
+function getMaxRejectedShare(before: readonly LoggedRequest[], usual: readonly LoggedRequest[]): number {
+  const share = getRejectedShare(usual.length > 0 ? usual : before);
+  if (share > rejection.max) return 1;
+  return usual.length > 0 ? Math.min(rejection.max, share + rejection.rise) : rejection.max;
 }
 
 function getDuration(requests: readonly LoggedRequest[], share: number): number | undefined {
@@ -106,7 +112,7 @@ function findFailedRoutes(
       key,
       ...count(own, maxMilliseconds),
     }));
-  const ignored = countRoutes(usual).flatMap((route) => (isChronic(route) ? route.key : []));
+  const ignored = countRoutes(usual).flatMap((route) => (isChronic(route, usual.length) ? route.key : []));
   const routes = countRoutes(requests)
     .filter(({ key, failed }) => failed > 0 && !ignored.includes(key))
     .map(({ key, failed, total }) => ({ key, failed, share: failed / total }))
@@ -127,7 +133,7 @@ function chooseDepth(failures: readonly LoggedRequest[]): number {
 
 function formatRoutes({ keys }: Routes): string {
   const paths = [...new Set(keys.map((key) => key.slice(key.indexOf(' ') + 1).replace(/\/0(?=\/|$)/g, '/*')))];
-  const main = truncateText(paths[0] || '/', 80);
+  const main = truncateText(paths[0] ?? '/', 80);
   return paths.length > 1 ? `${main} and ${formatCount(paths.length - 1, 'other path')}` : main;
 }
 
@@ -139,14 +145,19 @@ function formatRoutes({ keys }: Routes): string {
 export function measureLoggedRequests(
   log: Log,
   earlier: readonly Measurement[],
-  { failedRoutes, maxMilliseconds, usualShares, wasRejecting }: RequestBaseline,
+  { failedRoutes, maxMilliseconds, usualShares, maxRejectedShare }: RequestBaseline,
   group: RouteGroup,
   label?: string,
 ): Measurement[] {
   const { from, to } = log;
   const selectOwn = (events: readonly LogEvent[]) => select(listRequests(events), failedRoutes, group);
   const requests = selectOwn(log.events);
-  if (label && from >= 0 && !wasRejecting && requests.length >= minFailures && isRejecting(requests))
+  if (
+    label &&
+    from >= 0 &&
+    requests.filter(isRejected).length >= minFailures &&
+    getRejectedShare(requests) > maxRejectedShare
+  )
     return [{ from, to, ...describeRejection(requests, label) }];
 
   // A health check that failed too must not stand in for requests that now hang, so the main route must answer first.
