@@ -2,8 +2,15 @@
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { findDisturbance, isLingering } from './controls.ts';
 import { type Course, getStateSeconds, isDraining, isFailing, isQuiet, listCourses, wasGood } from './course.ts';
-import { showsHarm } from './harm.ts';
-import { describeDisturbance, describeHealth, describeProblems, describeRecovery, describeWait } from './messages.ts';
+import { listHarmed } from './harm.ts';
+import {
+  describeDisturbance,
+  describeMissingWork,
+  describeProblems,
+  describeProgress,
+  describeRecovery,
+  describeWait,
+} from './messages.ts';
 import { getRemainingSeconds, hasPassed, listRunsToConfirm, maxConfirmSeconds } from './rule.ts';
 import { selectLastRun, sumSeconds } from './timeline.ts';
 
@@ -17,7 +24,7 @@ export function assess(evidence: RecoveryEvidence): Assessment {
   const isDisturbed = disturbance !== undefined && isLingering(disturbance, evidence);
   const courses = listCourses(evidence, isDisturbed ? 0 : disturbance?.endedAt);
   const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
-  const harmed = affected.filter((course) => showsHarm(course, rollout));
+  const harmed = listHarmed(affected, rollout);
   const failing = listFailing(affected, evidence);
   const isOverdue = rollout.is === 'running' && rollout.waitedSeconds >= getDeadline(evidence);
 
@@ -72,7 +79,7 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
   const problems = doubts.filter((course) => !trends.includes(course));
   if (problems.length > 0 || rollout.waitedSeconds < settings.stabilityWindowSeconds) return wait(problems, evidence);
   const canStillPass = (run !== undefined || trends.length > 0) && rollout.waitedSeconds < maxConfirmSeconds;
-  const message = describeHealth(run, trends[0], canStillPass);
+  const message = run || trends[0] ? describeProgress(run, trends, canStillPass) : describeMissingWork(affected);
   if (!canStillPass) return conclude('looks_healthy', message);
   const expectedSeconds = run && trends.length === 0 ? toWholeSeconds(getRemainingSeconds(run)) : undefined;
   return { verdict: 'looks_healthy', reason: 'confirming', message, expectedSeconds };

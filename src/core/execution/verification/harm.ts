@@ -1,8 +1,9 @@
 // Whether a fix has clearly made things worse. Only that starts a rollback unasked.
+
 import type { Measurement, Rollout } from '../../../contracts/remediation/verification.ts';
 import { type Course, wasGood } from './course.ts';
 import { type Count, getChanceOfRise } from './significance.ts';
-import { isBad, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
+import { isBad, selectFailure, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
 
 /** Harm must last this long, so that the few failures of a rollout are none. */
 const harmSeconds = 40;
@@ -11,8 +12,19 @@ const riseChance = 0.001;
 /** Pods that crash in turns change their share by themselves, so it must rise by this much if some were unhealthy. */
 const minUnhealthyRise = 0.5;
 
-/** Whether an affected indicator shows harm. */
-export function showsHarm(course: Course, rollout: Rollout): boolean {
+/** Lists the affected indicators that show harm. */
+export function listHarmed(affected: readonly Course[], rollout: Rollout): Course[] {
+  const ended = affected.filter(({ indicator, now }) => indicator.kind === 'requests' && now === 'good');
+  // A rollback would bring back the failures that the fix has ended elsewhere.
+  const endedRate = Math.max(0, ...ended.map(({ before }) => getFailuresPerSecond(selectFailure(before))));
+  const outweighs = ({ indicator, spell }: Course) =>
+    indicator.kind !== 'requests' || getFailuresPerSecond(spell) > endedRate;
+  return affected.filter((course) => showsHarm(course, rollout) && outweighs(course));
+}
+
+const getFailuresPerSecond = (slots: readonly Measurement[]): number => sumFailures(slots) / (sumSeconds(slots) || 1);
+
+function showsHarm(course: Course, rollout: Rollout): boolean {
   const { indicator, spell } = course;
   const hasLasted = sumSeconds(spell) >= harmSeconds;
   if (indicator.kind === 'requests') return hasLasted && !indicator.isBaselineShort && failsMoreRequests(course);

@@ -1,9 +1,11 @@
 // The sentences that explain a verdict.
+
 import { formatCount } from '../../../contracts/common/text.ts';
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
 import type { Disturbance } from './controls.ts';
 import type { Course } from './course.ts';
+import { wasBad } from './course.ts';
 import { getRemainingSeconds, hasPassed, type Run } from './rule.ts';
 import { getMeanValue, isBad, selectFailure, selectSince } from './timeline.ts';
 
@@ -58,18 +60,25 @@ export function describeRecovery({ course: { indicator, before }, seconds, reque
   return `Before the fix, ${formatFailedShare(before)} of ${name} failed. The last ${since} had no unusual failures.`;
 }
 
+const healthy = 'Nothing fails now.';
+
+/** Says why no indicator can confirm a recovery. */
+export function describeMissingWork(affected: readonly Course[]): string {
+  const counted = affected.find(({ indicator, before }) => indicator.kind === 'requests' && before.length > 0);
+  return counted && !wasBad(counted)
+    ? `${healthy} There is no recovery to confirm, because ${counted.indicator.name} did not fail before the fix.`
+    : `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address, or your own queries with \`mendgate services requests\`.`;
+}
+
 /**
  * Says what is missing to confirm a recovery.
  *
  * @param run - The indicator of work that is closest to passing, if any showed the fault.
- * @param trend - A leak or a similar fault that could still return.
+ * @param trends - The leaks and similar faults that could still return.
  */
-export function describeHealth(run: Run | undefined, trend: Course | undefined, measuresOn: boolean): string {
-  const healthy = 'Nothing fails now.';
-  if (trend && (run === undefined || hasPassed(run)))
-    return `${healthy} It is too early to confirm a recovery, because ${describeProblems([trend])}.`;
-  if (run === undefined)
-    return `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address, or your own queries with \`mendgate services requests\`.`;
+export function describeProgress(run: Run | undefined, trends: readonly Course[], measuresOn: boolean): string {
+  if (run === undefined || hasPassed(run))
+    return `${healthy} It is too early to confirm a recovery, because ${describeProblems(trends)}.`;
   const { course, seconds, requests, requiredSeconds, requiredRequests } = run;
   const need =
     requests < requiredRequests

@@ -22,6 +22,8 @@ const allowance = { min: 0.003, maxRise: 0.1 };
 const maxUsualShare = 0.25;
 /** Chance leaves out this many expected requests in a row about once in 3,000 times. */
 const missedRequests = 8;
+/** What is left if traffic has fallen to this part may be only health checks, while the other requests hang. */
+const collapsedPart = 0.1;
 
 /** The requests of one slot. */
 export type RequestCount = Count & Pick<Measurement, 'from' | 'to'>;
@@ -56,8 +58,11 @@ export function measureRequests(
 ): Measurement[] {
   const timeline = selectBefore(earlier, counts[0]?.from);
   const known = timeline.length;
-  for (const count of counts)
-    timeline.push(count.total > 0 ? measureSlot(count, norm) : measureSilence(timeline, count, norm));
+  for (const count of counts) {
+    const slot = count.total > 0 ? measureSlot(count, norm) : undefined;
+    const isTelling = slot !== undefined && (slot.is === 'bad' || !hasCollapsed(timeline, count, norm));
+    timeline.push(isTelling ? slot : measureSilence(timeline, count, norm));
+  }
   return timeline.slice(known);
 }
 
@@ -90,7 +95,18 @@ function measureSilence(timeline: readonly Measurement[], { from, to }: RequestC
   if (norm.silence === undefined || from < 0) return idle;
   const after = selectSince(timeline, 0);
   const seconds = sumSeconds([...after.slice(after.findLastIndex(({ total }) => total) + 1), idle]);
-  const before = selectBefore(timeline).filter(({ total }) => total !== undefined);
-  const rate = sumTotals(before) < minFailures ? (norm.usualRate ?? 0) : sumTotals(before) / sumSeconds(before);
+  const rate = getEarlierRate(timeline, norm);
   return seconds > slotSeconds && seconds * rate > missedRequests ? { from, to, ...norm.silence } : idle;
+}
+
+/** Retries and peaks raise the traffic of an incident, so the usual rate counts if it is lower. */
+function hasCollapsed(timeline: readonly Measurement[], { from, to, total }: RequestCount, norm: Norm): boolean {
+  const rate = Math.min(getEarlierRate(timeline, norm), norm.usualRate || Infinity);
+  return norm.silence !== undefined && from >= 0 && Math.max(1, total) < collapsedPart * rate * (to - from);
+}
+
+/** Returns the requests per second before the fix, or the usual rate if there were hardly any. */
+function getEarlierRate(timeline: readonly Measurement[], { usualRate = 0 }: Norm): number {
+  const before = selectBefore(timeline).filter(({ total }) => total !== undefined);
+  return sumTotals(before) < minFailures ? usualRate : sumTotals(before) / sumSeconds(before);
 }

@@ -77,7 +77,8 @@ describe('a fix is worse only if the harm is clear', () => {
     ['they crashed before too', 'still_failing at 15', [pods('FFF|F')], crashing],
     ['clearly more requests fail', 'worse at 45', [requests('333|8')]],
     ['they do so during the rollout', 'worse at 45', [requests('333|8')], running],
-    ['a caller begins to fail', 'worse at 45', [requests('333|.'), caller('...|3')]],
+    ['a caller begins to fail', 'worse at 45', [requests('333|.'), caller('...|5')]],
+    ['fewer fail there than the fix has ended', 'still_failing at 60', [requests('777|.'), caller('...|1')]],
     ['they fail only for a moment', 'recovered at 90', [requests('111|FF.')]],
     ['chance can explain the rise', 'still_failing at 60', [requests('555|6555')]],
     ['a burst is like the earlier ones', 'still_failing at 60', [requests('8......8......|8')]],
@@ -147,6 +148,7 @@ test.for<[number, Indicator[], string]>([
   [60, [requests('555|.')], 'Before the fix, 50 % of requests failed. The last 400 requests in'],
   [60, [requests('555|,')], 'Mendgate needs 45 good requests in a row, and requests have had 4.'],
   [60, [pods('FFF|.')], "Give it the service's request metrics, access log or address"],
+  [60, [pods('FFF|.'), requests('...|.')], 'There is no recovery to confirm, because requests did not fail'],
   [60, [requests('555|2')], 'Still failing: 20 % of requests failed.'],
 ])('the message after %i seconds says what is known and what is missing (%#)', ([seconds, indicators, message]) => {
   expect(assess(measureUntil(seconds, indicators)).message).toContain(message);
@@ -164,6 +166,17 @@ test.for<[number, number, number, 'good' | 'bad']>([
   [1e11, 1e12, 0, 'bad'],
 ])('a slot in which %i of %i requests fail, where %f usually do, is %s', ([failed, total, usualShare, expected]) => {
   expect(measureRequests([], [{ from: 0, to: 15, failed, total }], { usualShare })[0]?.is).toBe(expected);
+});
+
+test.for<[string, number, number, string]>([
+  ['falls to what may be health checks', 45, 50, 'unknown'],
+  ['halves', 375, 50, 'good'],
+  ['is back at its usual rate after many retries', 45, 3, 'good'],
+])('traffic that %s after a fix', ([, total, usualRate, expected]) => {
+  const before = [{ from: -15, to: 0, is: 'bad', value: 0.7, total: 750 } as const];
+  const slots = [0, 15].map((from) => ({ from, to: from + 15, failed: 0, total }));
+  const norm = { usualShare: 0, usualRate, silence: { is: 'unknown' } } as const;
+  expect(measureRequests(before, slots, norm).at(-1)?.is).toBe(expected);
 });
 
 test.for<[string, boolean, Indicator[], Options?]>([
