@@ -117,7 +117,7 @@ describe('the routes that failed', () => {
   test('do not outweigh a route that starts to fail', async () => {
     const [before, after] = [join(requests(502), requests(200, '/pay')), join(requests(200), requests(500, '/pay'))];
     expect(await measure({ before, after })).toMatchObject({
-      verdict: 'worse',
+      verdict: 'still_failing',
       message: expect.stringContaining('of the other logged requests'),
     });
   });
