@@ -161,6 +161,7 @@ test.each<[string, Surroundings, RegExp]>([
     'a fifth of the counted requests begin to fail, and the success rate lags',
     {
       metrics: (_, now) => [series('request_success_percent', now, Array(25).fill(100), { service: 'web' })],
+      logs: { web: { before: [nginx(200)], after: [nginx(200)] } },
       failedShare: (seconds) => (seconds > 5 ? 0.2 : 0),
     },
     /20 % of the counted requests to Deployment shop\/web fail/,
