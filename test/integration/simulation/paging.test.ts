@@ -3,6 +3,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
+import { secondsBetween } from '../../../src/contracts/common/time.ts';
 import type { IncidentStatus } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';
@@ -19,6 +20,28 @@ const denyRollback = (ports: Ports) =>
     patch: async (ref, ...args) =>
       JSON.stringify(await cluster.get(ref)).includes('"manager":"mendgate-') ? deny() : cluster.patch(ref, ...args),
   }));
+/** The cluster cannot be read for five minutes after the first write. */
+function loseCluster(): (ports: Ports) => Ports {
+  let writtenAt: string | undefined;
+  return (ports) => ({
+    ...ports,
+    clusters: {
+      async open(id, identity) {
+        const now = ports.clock.now();
+        if (identity === 'reader' && writtenAt && now > writtenAt && secondsBetween(writtenAt, now) < 300)
+          throw new MendgateError('Unavailable', 'the cluster is gone', 'Injected by the simulation.');
+        const cluster = await ports.clusters.open(id, identity);
+        return {
+          ...cluster,
+          patch(ref, patch, options) {
+            if (!options?.dryRun) writtenAt ??= now;
+            return cluster.patch(ref, patch, options);
+          },
+        };
+      },
+    },
+  });
+}
 const failTriage = (ports: Ports): Ports => ({
   ...ports,
   settings: {
@@ -61,8 +84,8 @@ const ways: Record<
   rolled_back: { lastStep: 'harmful' },
   refused: { paging: { wrapPorts: denyFix } },
   failed: { lastStep: 'harmful', paging: { wrapPorts: denyRollback } },
-  unverified: { control: 'keep' },
-  recurred: { paging: { recovery: { watchSeconds: 300 }, relapses: true } },
+  unverified: { paging: { wrapPorts: loseCluster() } },
+  recurred: { paging: { wrapPorts: loseCluster(), relapses: true } },
   stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
   triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
   confirmation: { lastStep: 'harmful', paging: { recovery: { askBeforeRollback: true } } },

@@ -103,7 +103,7 @@ export interface SimulationOptions {
     triage?: Partial<DefaultConfig['triage']>;
     policy?: Partial<DefaultConfig['policy']>;
     isKillSwitchOn?: boolean;
-    /** The workload breaks again once it looks healthy. */
+    /** The workload breaks again after the first escalation. */
     relapses?: boolean;
     wrapPorts?: (ports: Ports) => Ports;
   };
@@ -382,7 +382,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
     if (isFiring && (incident?.status === 'closed' || (isHealthyAgain(incident?.status) && !mayRecover)))
       violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
-    if (relapses && incident?.status === 'looks_healthy') {
+    if (relapses && incident?.status === 'escalated') {
       demo.seed(scenario);
       relapses = false;
     }
@@ -591,9 +591,8 @@ async function checkAtEnd(
   const requests = controlEvents.flatMap(listSubjects).length;
   if (config.control && requests !== 1) violations.add(`the request was recorded ${requests} times`);
   const closed = listSubjects('remediation_closed');
-  // A fix that fails later restarts the investigation or reopens the incident, which leads to another remediation.
-  const reopenings = config.paging?.relapses ? listSubjects('incident_reopened').length : 0;
-  const maxOpened = 1 + undos + reopenings + listSubjects('investigation_restarted').length;
+  // An unverified fix that fails later restarts the investigation, which leads to another remediation.
+  const maxOpened = 1 + undos + listSubjects('investigation_restarted').length;
   // Each finding that gets no plan is closed too, without having been opened.
   const opened = listSubjects('remediation_opened');
   const isClosedTwice = new Set(closed).size < closed.length;
