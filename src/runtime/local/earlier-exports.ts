@@ -52,7 +52,7 @@ const GradedFix = z.looseObject({
 const minRequests = 45;
 
 /** Converts one of an export's `measuredFixes` to the current fields. The caller must still validate the result. */
-export function translateMeasuredFix(fix: unknown): unknown {
+function translateMeasuredFix(fix: unknown): unknown {
   const { data } = GradedFix.safeParse(fix);
   if (data === undefined) return fix;
   const indicators = data.indicators.map((indicator) => ({

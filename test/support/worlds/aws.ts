@@ -32,9 +32,9 @@ import type { World } from './world.ts';
 /** The account and Region of every world. */
 export const awsLocation = { account: '111122223333', region: 'eu-west-1' };
 /** CloudWatch has one datapoint for each minute. */
-export const datapointSeconds = 60;
+const datapointSeconds = 60;
 /** ECS replaces a task that has stopped this often. */
-export const taskRetrySeconds = 30;
+const taskRetrySeconds = 30;
 /** The services have existed since this time. A longer history would only make a world slower. */
 const firstDatapoint = -2100;
 const targetGroup = { kind: awsKinds.targetGroup, name: 'targetgroup/cart/1' };

@@ -15,7 +15,7 @@ import {
 import { countRequests, listRequests, type Service, services } from './truth.ts';
 
 /** A rate needs two samples, so a shorter period than this has none. */
-export const scrapeSeconds = 15;
+const scrapeSeconds = 15;
 /** The series are rates over five minutes, as those of the Prometheus adapter are. */
 const series = { rateSeconds: 300, stepSeconds: 120, samples: 20 };
 

@@ -17,7 +17,7 @@ export interface Request {
 }
 
 /** A partial fix leaves this part of the failures. */
-export const partialFactor = 1 / 3;
+const partialFactor = 1 / 3;
 const secondFaultShare = 0.2;
 
 function isActive({ fault }: World, time: number): boolean {
@@ -128,7 +128,7 @@ export function countRequests(world: World, service: Service, span: Span): { tot
 export const isHarmful = ({ fix }: World): boolean => fix.effect === 'breaks-requests' || fix.effect === 'crashes';
 
 /** Whether pods or tasks crash after the fix. */
-export const keepsCrashing = ({ fault, fix }: World): boolean =>
+const keepsCrashing = ({ fault, fix }: World): boolean =>
   fix.effect === 'crashes' || (fix.effect === 'useless' && fault.symptom === 'crashes');
 
 /** Whether the fix ends all that is wrong. */

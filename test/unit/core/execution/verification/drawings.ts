@@ -7,7 +7,7 @@ import type {
 import { selectBefore } from '../../../../../src/core/execution/verification/timeline.ts';
 import { recoverySettings } from '../../../../support/builders/measured-fix.ts';
 
-export const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 export const stepSeconds = 15;
 export const maxSeconds = 4500;
 const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
