@@ -1,4 +1,5 @@
 // Measures the requests that Mendgate itself sends to a plan's address.
+import { getMeanValue } from '../timeline.ts';
 import { median } from 'simple-statistics';
 import * as z from 'zod';
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
@@ -27,6 +28,8 @@ export const probeLagSeconds = 30;
  * is more than for users' requests, because only the fastest batch says what is usual, and no slow answer is tolerated.
  */
 const slowness = { factor: 10, minMs: 2000 };
+/** Nothing is known about the time before the incident, so failures that are far rarer than the fault's count as usual. */
+const assumedUsual = { partOfFault: 0.05, maxShare: 0.01 };
 
 /** Sends the requests that are due, and measures those since ten minutes before the fix. */
 export async function readOwnRequests(round: Round): Promise<Indicator[]> {
@@ -109,8 +112,9 @@ function measureBatches(
   const since = round.elapsedSeconds - keptSeconds + 4 * slotSeconds;
   const slots = countSlots(round, batches, hasFailed).filter(({ from }) => from >= since);
   const kept = selectBefore(earlier, slots[0]?.from ?? Infinity).filter(isConclusive);
-  // Nothing is known about the time before the incident, so no failure is usual.
-  return [...kept, ...measureRequests(kept, slots, { usualShare: 0 })];
+  const fault = getMeanValue(selectBefore([...kept, ...measureRequests(kept, slots, { usualShare: 0 })])) ?? 0;
+  const usualShare = Math.min(assumedUsual.maxShare, assumedUsual.partOfFault * fault);
+  return [...kept, ...measureRequests(kept, slots, { usualShare })];
 }
 
 /** The usual duration is that of the fastest batch. An error or a redirect can be much faster than real work. */

@@ -7,7 +7,7 @@ import { buildTemplatePlan, measureFix } from '../../../../support/builders/meas
 import { buildTarget, runToVerdict, type Shop, shop, template, toMoment } from './fixtures.ts';
 
 /** What a request gets. `dns` means that Mendgate cannot send it. */
-type Reply = RequestResult | 'dns';
+type Reply = RequestResult | 'dns' | ((count: number) => RequestResult[]);
 
 const ok: Reply = [200, 20];
 const url = 'https://shop.example.com/cart';
@@ -17,7 +17,7 @@ async function start(before: Reply, source: RequestAddress['source'], state: Par
   function toRequestMoment(seconds: number, reply: Reply) {
     async function sendRequests(_address: RequestAddress, count: number): Promise<RequestResult[]> {
       if (reply === 'dns') throw new MendgateError('Unavailable', 'Mendgate cannot resolve it', 'Check the DNS.');
-      return Array(count).fill(reply);
+      return typeof reply === 'function' ? reply(count) : Array(count).fill(reply);
     }
     return { ...toMoment(shop(state), seconds), prober: { sendRequests } };
   }
@@ -96,4 +96,14 @@ test('a short baseline does not pass in a pause like those that the log showed',
   for (let seconds = 15; seconds <= 600; seconds += 15) verdicts.push((await check(seconds, ok)).verdict);
   expect(verdicts.slice(0, 12)).not.toContain('recovered');
   expect(verdicts).toContain('recovered');
+});
+
+test('failures that are far rarer than those of the fault are usual', async () => {
+  const check = await start([503, 5], 'probe');
+  const oneFailure = (count: number): RequestResult[] =>
+    Array.from({ length: count }, (_, index) => [index === 0 ? 503 : 200, 20]);
+  let verdict = 'pending';
+  for (let seconds = 15; seconds <= 330; seconds += 15)
+    ({ verdict } = await check(seconds, seconds % 60 === 0 ? oneFailure : ok));
+  expect(verdict).toBe('recovered');
 });

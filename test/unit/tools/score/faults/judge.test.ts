@@ -286,12 +286,12 @@ test.each([
 
 test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
   const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000, verdictAt: 300_000 }];
-  const response = { plans, claims: [], verdicts: ['escalated: Applied, not verified.'] };
+  const response = { plans, claims: [], verdicts: ['escalated: Not verified.'] };
   const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
   expect(text).toContain('| Share of recoveries reported as "Recovered" | 1/2 (50 %');
   expect(text).toContain('| Seconds from approval to "Recovered" | 100,');
   expect(text).toContain('| Seconds from approval to any verdict | 200,');
-  expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
+  expect(text).toContain('Recovered, but reported as: escalated: Not verified.');
 });
 
 describe('the first screen of a disruption', () => {
