@@ -126,7 +126,9 @@ async function readLiveState(step: GitStep, context: Position, isRevert: boolean
   const objects = (await readLive(steps, read)).map((live) => live && redactConfigMap(live));
   return Object.groupBy(steps, (item, index) => {
     const live = objects[index];
-    if (live === undefined) return createsObject(item) ? 'original' : 'absent';
+    // Until a generated ConfigMap has been recreated, its workloads use another generation.
+    if (createsObject(item) && live?.metadata.name !== item.ref.name) return 'original';
+    if (live === undefined) return 'absent';
     if (item.changes.every(({ path, before }) => isJsonEqual(readField(live, path), before))) return 'original';
     return item.changes.every((change) => hasPlannedValue(live, change)) ? 'planned' : 'edited';
   });

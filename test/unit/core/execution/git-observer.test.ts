@@ -54,3 +54,10 @@ test.each([
   const changes = [{ path: ['data', 'MODE'], before: 'fast', after: 'safe' }];
   expect(await observe(old, 'kubernetes.patch', changes, objects)).toBe(state);
 });
+
+test.each([
+  ['waiting', [configMap(next, 'fast'), consumer(next)]],
+  ['applied', [configMap(next, 'fast'), configMap(old, 'safe'), consumer(old)]],
+])('the recreation of a generated ConfigMap is %s, whatever its successor has', async (state, objects) => {
+  expect(await observe(old, 'kubernetes.create', [{ path: [], after: configMap(old, 'safe') }], objects)).toBe(state);
+});
