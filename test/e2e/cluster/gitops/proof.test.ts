@@ -271,6 +271,23 @@ test('proves the edit of a generated ConfigMap, although that changes its name',
   expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ verdict: 'proven' });
 });
 
+test('proves a revert that points a workload at an earlier generation of its ConfigMap', async () => {
+  const consumer = (name: string, metadata = {}) => ({
+    ...deployment('cart', '1Gi', metadata),
+    spec: { template: { spec: { volumes: [{ name: 'config', configMap: { name } }] } } },
+  });
+  const files = {
+    'prod/cart.yaml': stringify(consumer('cart')),
+    'prod/kustomization.yaml': stringify({
+      resources: ['cart.yaml'],
+      configMapGenerator: [{ name: 'cart', literals: ['LIMIT=64Mi'] }],
+    }),
+  };
+  const live = consumer('cart-8f8ttffh6m', { namespace: 'shop', ...argo });
+  const subject = { live, planned: diffSource(consumer('cart-8f8ttffh6m'), consumer('cart-fg584tc8km')) };
+  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ verdict: 'proven' });
+});
+
 test('a chart reaches no server and no cluster', async () => {
   const server = await serve((_, response) => response.end('{}'));
   const setup = withChart({

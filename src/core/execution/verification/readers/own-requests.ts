@@ -1,5 +1,5 @@
 // Measures the requests that Mendgate itself sends to a plan's address.
-import { getMeanValue } from '../timeline.ts';
+
 import { median } from 'simple-statistics';
 import * as z from 'zod';
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
@@ -8,7 +8,7 @@ import type { Indicator, Measurement } from '../../../../contracts/remediation/v
 import { toAddress } from '../../../probes/own-requests/address.ts';
 import { keptSeconds, loadBatches, sendDueRequests } from '../../../probes/own-requests/send.ts';
 import { measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
-import { isBad, isConclusive, roundTime, selectBefore, sumSeconds } from '../timeline.ts';
+import { getMeanValue, isBad, isConclusive, roundTime, selectBefore, sumSeconds } from '../timeline.ts';
 import { isKubeletPath } from './health-checks.ts';
 import {
   assertClockAfterStart,

@@ -64,12 +64,17 @@ function indexObjects(objects: readonly KubeObject[]): Map<string, KubeObject> {
   );
 }
 
-/** Gives each generated ConfigMap that an edit has renamed its earlier name, so that only its content differs. */
-export function keepGeneratedNames(before: readonly string[], after: string[]): string[] {
+/**
+ * Gives generated ConfigMaps that an edit has renamed their earlier names, so that only their content differs.
+ *
+ * @param names - The ConfigMaps whose content the plan changes. If it recreates a generation instead, it expects the new name.
+ */
+export function keepGeneratedNames(before: readonly string[], after: string[], names: readonly string[]): string[] {
   const listOnlyIn = (documents: readonly string[], others: readonly string[]) =>
     parseObjects(documents.filter((text) => /^kind: ConfigMap$/m.test(text) && !others.includes(text)));
   const added = listOnlyIn(after, before);
-  return listOnlyIn(before, after).reduce((documents, { kind, metadata: { name, namespace } }) => {
+  const replaced = listOnlyIn(before, after).filter(({ metadata }) => names.includes(metadata.name));
+  return replaced.reduce((documents, { kind, metadata: { name, namespace } }) => {
     const [renamed, other] = added.filter(
       (item) => item.metadata.namespace === namespace && isGenerationOf(item, { kind, name }),
     );

@@ -217,7 +217,7 @@ const collectFindings = (...parts: Partial<Findings>[]): Findings => ({
 
 /** Renders without and with the edit. The order lets the third rendering show any change of the time. */
 async function renderBoth(
-  { renderer, tree, renderOriginal }: Setup,
+  { renderer, tree, renderOriginal, subjects }: Setup,
   edited: FileTree,
   from: RenderSource,
   to = from,
@@ -229,7 +229,8 @@ async function renderBoth(
   if (!isDisproof(after) && isJsonEqual(before, after)) return { before, after, again: before };
   // This also fails if the rendering with the edit failed only because the time is up.
   const again = await renderSource(renderer, tree, from);
-  return isDisproof(after) ? after : { before, after: keepGeneratedNames(before, after), again };
+  const names = subjects.flatMap(({ live }) => (live.kind === 'ConfigMap' ? live.metadata.name : []));
+  return isDisproof(after) ? after : { before, after: keepGeneratedNames(before, after, names), again };
 }
 
 async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proof> {
