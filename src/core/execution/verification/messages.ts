@@ -5,7 +5,6 @@ import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
 import type { Disturbance } from './controls.ts';
 import type { Course } from './course.ts';
-import { wasBad } from './course.ts';
 import { getRemainingSeconds, hasPassed, type Run } from './rule.ts';
 import { getMeanValue, isBad, selectFailure, selectSince } from './timeline.ts';
 
@@ -64,9 +63,11 @@ const healthy = 'Nothing fails now.';
 
 /** Says why no indicator can confirm a recovery. */
 export function describeMissingWork(affected: readonly Course[]): string {
-  const counted = affected.find(({ indicator, before }) => indicator.kind === 'requests' && before.length > 0);
-  return counted && !wasBad(counted)
-    ? `${healthy} There is no recovery to confirm, because ${counted.indicator.name} did not fail before the fix.`
+  const counted = affected.find(
+    ({ indicator, before }) => indicator.kind === 'requests' && before.at(-1)?.is === 'good',
+  );
+  return counted
+    ? `${healthy} There is no recovery to confirm, because ${counted.indicator.name} were not failing before the fix.`
     : `${healthy} To confirm a recovery, Mendgate needs to see requests fail before a fix. Give it the service's request metrics, access log or address, or your own queries with \`mendgate services requests\`.`;
 }
 

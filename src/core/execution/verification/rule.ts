@@ -3,7 +3,7 @@
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
 import { type Course, selectSlots, wasBad } from './course.ts';
-import { hasUnusualFailures, slotSeconds } from './slots.ts';
+import { hasUnusualFailures, minFailures, slotSeconds } from './slots.ts';
 import { isBad, listRuns, selectLastRun, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
 
 /** A fault that goes on pauses for as long as the rule asks once in this many times. */
@@ -24,9 +24,19 @@ export interface Run {
 
 /** Lists the runs of the indicators that can confirm a recovery, with the one that should pass first at the start. */
 export function listRunsToConfirm(affected: readonly Course[], settings: RecoverySettings): Run[] {
-  return selectWork(affected)
+  return selectWork(affected.filter((course) => !hadOnlyBlip(course, settings)))
     .map((course) => getRun(course, settings))
     .sort((a, b) => getRemainingSeconds(a) - getRemainingSeconds(b));
+}
+
+/**
+ * Whether a few requests failed once, and all have succeeded for a while before the fix. Many releases lose a request or
+ * two, as in the recording `requests-lost-during-the-release.json`.
+ */
+function hadOnlyBlip({ indicator, before }: Course, { stabilityWindowSeconds }: RecoverySettings): boolean {
+  const [spell = [], ...others] = listRuns(before, 'bad');
+  const isFew = indicator.kind === 'requests' && others.length === 0 && Math.round(sumFailures(spell)) <= minFailures;
+  return isFew && sumSeconds(selectLastRun(before, 'good')) >= stabilityWindowSeconds;
 }
 
 /** Selects the indicators of work that showed the fault, and only the counted requests if those clearly did. */

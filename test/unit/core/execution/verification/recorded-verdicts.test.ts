@@ -1,9 +1,10 @@
 // docs/contributing/testing.md says how to add a record.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { MeasuredFix } from '../../../../../src/contracts/incidents/snapshot.ts';
-import { Assessment, mayHaveHelped } from '../../../../../src/contracts/remediation/verification.ts';
+import { Assessment, isStillMeasured, mayHaveHelped } from '../../../../../src/contracts/remediation/verification.ts';
 import { assess } from '../../../../../src/core/execution/verification/assess.ts';
 import { hasEndedByItself } from '../../../../../src/core/execution/verification/credit.ts';
 
@@ -27,6 +28,7 @@ test.for(readdirSync(folder))('the measurements in %s get the expected verdict',
     mayHaveHelped: mayHaveHelped({ ...recorded, ...assessment }),
   };
   expect({ ...assessment, ...credit }, situation).toMatchObject(expected);
+  expect(isStillMeasured(assessment), situation).toBe(false);
 });
 
 test('a fix gets no credit if the only failure that was measured directly is a stray one from long before', () => {
