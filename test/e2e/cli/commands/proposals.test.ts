@@ -1,6 +1,8 @@
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
 import { expect, onTestFinished, test } from 'vitest';
+import { requireIncident } from '../../../../src/core/incidents/transitions.ts';
+import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { mendgate, repoPath } from '../../../support/process/run-cli.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, tokenFor } from '../../../support/server/test-server.ts';
@@ -77,4 +79,11 @@ test("an MCP client can diagnose, search, read and propose, but not approve, eve
   );
   expect([...untested]).toEqual([]);
   expect(server.appliedCount()).toBe(0);
+
+  // An agent must not take a mitigation for a recovery.
+  const stored = await requireIncident(server.ports.store, { tenant: 'default', incident });
+  await server.ports.store.write([
+    updateItem(schemas.incident, stored, { ...stored.value, status: 'recovered', isMitigated: true }),
+  ]);
+  expect((await call('list_incidents')).items).toMatchObject([{ id: incident, status: 'mitigated' }]);
 });
