@@ -108,7 +108,7 @@ describe('routes', () => {
     [
       'another route starts to fail',
       play(outage, { '/items': 2, '/checkout': 0.5, '/checkout?do=fail': 0.5 }),
-      /^worse: .*other routes/,
+      /^still_failing: .*other routes/,
     ],
     [
       'another route has always failed',
