@@ -32,7 +32,7 @@ function getKind(world: World): Result['kind'] {
 }
 
 /** Runs a world until its responder stops, or until the hour is over. */
-export async function judgeWorld(world: World, responder: Responder): Promise<Result & { answers: TimedAnswer[] }> {
+export async function scoreWorld(world: World, responder: Responder): Promise<Result & { answers: TimedAnswer[] }> {
   const answers = await runWorld(world, responder, ({ at }) => at > endSeconds);
   const last = answers.find(({ verdict }) => verdict === 'recovered') ?? answers.at(-1);
   const { verdict = 'pending', at: seconds = 0 } = last ?? {};

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { Command, InvalidArgumentError } from 'commander';
 import { mendgate } from '../../../test/support/worlds/driver.ts';
-import { judgeWorld, listMissedTargets, type Result, summarizeWorlds } from '../../../test/support/worlds/rates.ts';
+import { listMissedTargets, type Result, scoreWorld, summarizeWorlds } from '../../../test/support/worlds/rates.ts';
 import { toWorldTime } from '../../../test/support/worlds/sources.ts';
 import { generateWorld } from '../../../test/support/worlds/world.ts';
 import { formatShare } from '../verification.ts';
@@ -21,7 +21,7 @@ const format = (value: unknown): string =>
   );
 
 async function showWorld(seed: number, index: number): Promise<void> {
-  const { world, answers } = await judgeWorld(generateWorld(seed, index), mendgate);
+  const { world, answers } = await scoreWorld(generateWorld(seed, index), mendgate);
   console.log(format(world));
   for (const { at, verdict, action, message } of answers) console.log(`${at} s: ${verdict} (${action}) ${message}`);
   console.log(format(answers.at(-1)?.record));
@@ -35,7 +35,7 @@ async function scoreWorlds(seed: number, count: number): Promise<void> {
   for (let index = 0; index < count && !interruption.signal.aborted; index++) {
     // A world does no I/O, so without this no signal would be handled.
     await setImmediate();
-    const { answers, ...result } = await judgeWorld(generateWorld(seed, index), mendgate);
+    const { answers, ...result } = await scoreWorld(generateWorld(seed, index), mendgate);
     results.push(result);
     if (result.isWrong) console.log(`World ${index} (${result.kind}): ${result.verdict}. ${answers.at(-1)?.message}`);
   }

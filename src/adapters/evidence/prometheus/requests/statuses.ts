@@ -18,7 +18,7 @@ const rejectedStatuses =
 const rejectedGrpcNumbers = '[135-9]|1[016]';
 const httpStatus = '[1-5](?:[0-9]{2}|xx)';
 const grpcStatus = `${rejectedStatuses}|[0-9]|1[0-6]|unknown|deadline_?exceeded|unimplemented|internal|unavailable|data_?loss`;
-/** The last words of labels that name a route, from templates to literal paths. */
+/** The final words of labels that name a route, from templates to literal paths. */
 const routeWords = ['route', 'uri', 'handler', 'view', 'path', 'url'];
 
 const matches = (value: string, pattern: string): boolean => compileTrustedPattern(`^(?:${pattern})$`, 'i').test(value);

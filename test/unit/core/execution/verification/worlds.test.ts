@@ -6,7 +6,7 @@ import { keys } from '../../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../../src/core/platform/store/schemas.ts';
 import { mendgate } from '../../../../support/worlds/driver.ts';
-import { judgeWorld, listMissedTargets, summarizeWorlds } from '../../../../support/worlds/rates.ts';
+import { listMissedTargets, scoreWorld, summarizeWorlds } from '../../../../support/worlds/rates.ts';
 import { type Answer, type Responder, runWorld } from '../../../../support/worlds/run.ts';
 import { generateWorld, never, type World } from '../../../../support/worlds/world.ts';
 
@@ -15,7 +15,7 @@ const listIndexes = (length: number): number[] => Array.from({ length }, (_, ind
 
 // To see a world's measurements, run `npm run score -- verification --seed SEED --show INDEX`.
 test('no wrong fix is recovered, no right one is undone, and most of those are recovered', async () => {
-  const results = await Promise.all(listIndexes(24).map((index) => judgeWorld(generateWorld(seed, index), mendgate)));
+  const results = await Promise.all(listIndexes(24).map((index) => scoreWorld(generateWorld(seed, index), mendgate)));
   const { all } = summarizeWorlds(results);
   expect(listMissedTargets({ all })).toEqual([]);
   expect(all).toMatchObject({ otherWrong: { recovered: 0 }, right: { undone: 0 } });
@@ -57,7 +57,7 @@ test.each<[Answer['verdict'], RegExp]>([
     message: '',
     waitSeconds: undefined,
   });
-  const results = await Promise.all(listIndexes(30).map((index) => judgeWorld(generateWorld(seed, index), responder)));
+  const results = await Promise.all(listIndexes(30).map((index) => scoreWorld(generateWorld(seed, index), responder)));
   expect(listMissedTargets(summarizeWorlds(results)).join()).toMatch(expected);
 });
 
