@@ -1,16 +1,21 @@
 // Changes that mitigate a fault and leave its cause in place, whichever action makes them.
 
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
-import type { FieldDiff } from '../../contracts/changes/change.ts';
+import type { Change, FieldDiff } from '../../contracts/changes/change.ts';
+import { parseInstant } from '../../contracts/common/time.ts';
+import { Deployment, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
 import type { ActionDraft, StepDraft, Write } from '../actions/action.ts';
+import { listReferences } from '../actions/consumers.ts';
+import { listKnown } from '../actions/edit.ts';
 import { isIncrease } from '../actions/safety/effects/amounts.ts';
 import type { FieldEdit } from '../actions/safety/effects/field-edits.ts';
 import { listFieldEdits } from '../actions/safety/effects/field-edits.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { workloadSelectsPod } from '../evidence/cluster/workloads/ownership.ts';
 import { isWorker } from '../evidence/graph/dependency-path.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -41,6 +46,34 @@ export function addsConsumers(cluster: ClusterState, target: Target, draft: Acti
   const found = kind && cluster.get({ ...target, kind });
   const isCapacity = mitigations.length > 0 && mitigations.every((mitigation) => mitigation === 'capacity');
   return isCapacity && found?.is === 'found' && isWorker(cluster, found.object);
+}
+
+/** Whether a draft only restarts workloads that each have a pod which is older than the content of a ConfigMap that it uses. */
+export const loadsNewerConfiguration = (cluster: ClusterState, { writes, steps = [] }: ActionDraft): boolean =>
+  writes.length > 0 &&
+  steps.length === 0 &&
+  writes.every(
+    (write) =>
+      classifyWrite(write).every((mitigation) => mitigation === 'restart') && hasOutdatedPod(cluster, write.object),
+  );
+
+function hasOutdatedPod(cluster: ClusterState, object: KubeObject): boolean {
+  const { namespace } = object.metadata;
+  const workload = Deployment.safeParse(object).data;
+  const changes = cluster.signals('changes', namespace);
+  if (workload === undefined || changes.is !== 'found') return false;
+  const starts = listKnown(cluster, 'Pod', namespace)
+    .filter((pod) => workloadSelectsPod(workload, pod))
+    .flatMap(({ metadata }) => parseInstant(metadata.creationTimestamp) ?? []);
+  return changes.items
+    .filter((change) => editsConfigMapData(change) && listReferences(object.spec, change.object.name).length > 0)
+    .some(({ at, notBefore = at }) => starts.some((start) => start < notBefore));
+}
+
+/** A source reports the changed paths either with their values or without them. */
+function editsConfigMapData({ object, diff = [], fields = [] }: Change): boolean {
+  const roots = [...diff.map(({ path }) => path[0]), ...fields.map((field) => field.split(/[.[]/)[0])];
+  return object.kind === 'ConfigMap' && roots.some((root) => root === 'data' || root === 'binaryData');
 }
 
 /** Building one plan asks several times, and each answer compares the whole object. */

@@ -25,8 +25,9 @@ import { getField } from '../evidence/changes/revert.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord } from '../evidence/state/parse.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { listMitigations, raisesMemory } from './mitigation.ts';
+import { listMitigations, loadsNewerConfiguration, raisesMemory } from './mitigation.ts';
 
 /** Whether some write replaces a value that a release set, or creates what it deleted. */
 export const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePart): boolean =>
@@ -151,7 +152,12 @@ const replacesPods = (id: string): boolean =>
  * Says in a clause what would still be wrong if a draft ended the symptom. A fix that makes a release work, as by
  * creating what it refers to, leaves nothing.
  */
-export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, draft: ActionDraft) {
+export function findRemainingCause(
+  analysis: AnalysisResult,
+  call: SourcedCall,
+  draft: ActionDraft,
+  cluster: ClusterState,
+) {
   const { writes } = draft;
   const [blamed] = listBlamed(analysis);
   const isLeft = blamed && writes.length > 0 && !overwrites(writes, blamed);
@@ -166,6 +172,8 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   );
   if (call.id === 'workload.roll-back' && isSameSpec && !(blamed && overwrites(writes, blamed)))
     return 'the earlier revision has the same pod spec, so its pods may fail too when they are next replaced';
+  // Such a restart completes a release. If that is not why a model chose it, the model calls its plan a stopgap.
+  if (call.source === 'llm' && loadsNewerConfiguration(cluster, draft)) return undefined;
   const mitigations = listMitigations(draft);
   const isRepair =
     mitigations.every((mitigation) => mitigation === 'capacity' || mitigation === 'restart') &&

@@ -1,18 +1,31 @@
 import { expect, test } from 'vitest';
 import type { Suspect } from '../../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
+import type { AnalysisResult } from '../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
+import type { ActionCall, Target } from '../../../../../src/contracts/remediation/plan.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
 import type { Fix } from '../../../../../src/core/diagnosis/causes/fix.ts';
 import { addCapacity } from '../../../../../src/core/diagnosis/causes/fixes/capacity.ts';
 import { stopWorkload } from '../../../../../src/core/diagnosis/causes/fixes/stop.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
+import type { ClusterState } from '../../../../../src/core/evidence/types.ts';
 import { listSubjects } from '../../../../../src/core/execution/verification/readers/kubernetes/subjects.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import { findRemainingCause } from '../../../../../src/core/planning/reversal.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
-import { memory, object, ownedBy, type Release, toCluster, toTarget, workload } from '../../actions/safety/world.ts';
+import {
+  hoursAgo,
+  memory,
+  object,
+  ownedBy,
+  type Release,
+  toCluster,
+  toRecord,
+  toTarget,
+  workload,
+} from '../../actions/safety/world.ts';
 
 /** Plans the fixes for the first object, with the safety check and the guardrails. */
 function plan(fixes: Fix<{ demandFactor: number }>[], objects: KubeObject[], demandFactor = 3) {
@@ -101,6 +114,17 @@ test('a StatefulSet is stopped although it has an autoscaler, and is verified on
   expect(listVerified([])).toEqual([stop.target]);
 });
 
+function leavesCause(
+  analysis: AnalysisResult,
+  { id, params }: Pick<ActionCall, 'id' | 'params'>,
+  cluster: ClusterState,
+) {
+  const action = findAction(id);
+  const draft = action?.build(action.params.parse(params), { target: analysis.object, cluster, guardrails });
+  if (draft === undefined || 'refused' in draft) throw new Error(draft?.refused);
+  return findRemainingCause(analysis, { id, params, risk: 'low', source: 'llm' }, draft, cluster) !== undefined;
+}
+
 const withPool = web({ container: { env: [{ name: 'POOL_SIZE', value: '5' }] } });
 const setPool = (value: string) => ({
   edits: [{ path: 'spec.template.spec.containers[app].env[POOL_SIZE].value', value }],
@@ -122,8 +146,24 @@ test.each<[string, boolean, KubeObject[], string, Record<string, Json>, KubeObje
     { object: target, confidence: 0.1, fields: diffObjects(earlier[0], objects[0]) } as Suspect,
   ];
   const analysis = { ...createEmptyAnalysis(target, { id: 'llm', title: 'Overload' }), suspects };
-  const action = findAction(id);
-  const draft = action?.build(action.params.parse(params), { target, cluster: toCluster({ objects }), guardrails });
-  if (draft === undefined || 'refused' in draft) throw new Error(draft?.refused);
-  expect(findRemainingCause(analysis, { id, params, risk: 'low', source: 'llm' }, draft) !== undefined).toBe(isLeft);
+  expect(leavesCause(analysis, { id, params }, toCluster({ objects }))).toBe(isLeft);
+});
+
+test.each([
+  ['a value in its ConfigMap has changed since they started', false, 'settings', 0.5, { fields: ['data.db'] }],
+  ['the history shows such a change', false, 'settings', 0.5, { diff: [{ path: ['data', 'db'], after: '2' }] }],
+  ['that change may be older than they are', true, 'settings', 0.5, { fields: ['data.db'], notBefore: hoursAgo(2) }],
+  ['they started after that change', true, 'settings', 2, { fields: ['data.db'] }],
+  ['only a label of its ConfigMap has changed', true, 'settings', 0.5, { fields: ['metadata.labels.team'] }],
+  ['another ConfigMap has changed', true, 'other', 0.5, { fields: ['data.db'] }],
+])("an LLM's restart of pods leaves the cause if %s: %s", (_, isLeft, name, hours, details) => {
+  const objects = web({ container: { envFrom: [{ configMapRef: { name: 'settings' } }] } });
+  const change = { at: hoursAgo(hours), object: { kind: 'ConfigMap', namespace: 'shop', name }, message: 'changed' };
+  const record = toRecord({ objects });
+  record.reads.push({
+    query: { verb: 'signals', of: 'changes', namespace: 'shop' },
+    result: { is: 'changes', items: [{ ...change, ...details }] },
+  });
+  const analysis = createEmptyAnalysis(toTarget(objects[0] as KubeObject), { id: 'llm', title: 'Old settings' });
+  expect(leavesCause(analysis, { id: 'workload.restart', params: {} }, createClusterState(record))).toBe(isLeft);
 });
