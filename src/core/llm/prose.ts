@@ -57,13 +57,24 @@ const normalizeProse = (text: string): string => text.replace(innerSpace, ' ');
 const program = '(?:kubectl|helm|aws|psql|mysql|mariadb|redis-cli|rabbitmqctl|curl|wget|sudo|rm|sh|bash)';
 const request = String.raw`(?<=\b(?:[Rr]un|[Ee]xecute|[Pp]aste):? )`;
 const sqlWrite = '(?:ALTER|CREATE|DELETE|DROP|GRANT|INSERT|REVOKE|TRUNCATE|UPDATE|VACUUM)';
-/** A command that is not marked as code: one that the reader is asked to run, or one with an option. It ends with its clause. */
+const restOfClause = String.raw`.*?(?=[.,](?:\s|$)|$)`;
+/** A command that is not marked as code: one that the reader is asked to run, or one with an option. */
 const unmarkedCommand = compileTrustedPattern(
-  String.raw`(?:${request}(?:${program}|${sqlWrite}) |\b${program} (?:[\w./:=-]{1,80} ){0,4}--?[a-z]).*?(?=[.,](?:\s|$)|$)`,
+  String.raw`(?:${request}(?:${program}|${sqlWrite}) |\b${program} (?:[\w./:=-]{1,80} ){0,4}--?[a-z])${restOfClause}`,
   'gm',
 );
 
 const removeUnmarked = (prose: string): string => prose.replace(unmarkedCommand, refusedCommand);
+
+/** A clause that goes on from the name of a program. Most are prose, as in "the helm upgrade at 10:02". */
+const possibleCommand = compileTrustedPattern(String.raw`(?<![\w./-])${program} ${restOfClause}`, 'gm');
+
+/** Removes what would be destructive if a reader took it for a command, however the sentence introduces it. */
+function removeDestructive(prose: string, guard: CommandGuard): string {
+  return prose.replace(possibleCommand, (command) =>
+    guard({ command }).verdict === 'refuse' ? refusedCommand : command,
+  );
+}
 
 /** Removes all code but names and values from a text that has a model's words, and marks its unknown names. */
 export function checkMessage(message: string, configuration: Configuration | undefined): string {
@@ -94,7 +105,7 @@ function checkProse(prose: string, { guard, configuration }: TextChecks, cited: 
   const checked = replaceCode(
     normalizeProse(prose),
     (code) => (isConfigured(code) || !isCommand(code, guard) ? code.raw : refusedCommand),
-    removeUnmarked,
+    (text) => removeDestructive(removeUnmarked(text), guard),
   );
   return markUnknownNames(checked, configuration, cited);
 }
@@ -113,7 +124,7 @@ export function checkReply(reply: unknown, checks: TextChecks): unknown {
     if (verbatimFields.has(field)) return value;
     const isExplanation = isInExplanation || explanations.includes(field);
     if (typeof value !== 'string') return mapChildren(value, (child, name) => visit(child, name, isExplanation));
-    if (field === 'advice') return checkMessage(value, checks.configuration);
+    if (field === 'advice') return removeDestructive(checkMessage(value, checks.configuration), checks.guard);
     return checkProse(value, checks, isExplanation ? citations : undefined);
   }
   // A reply without fields is the reason for a step.

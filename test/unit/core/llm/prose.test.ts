@@ -46,6 +46,10 @@ test.each([
   '`ALTER TABLE t ADD c int`',
   '`migrate --down`',
   'kubectl delete pod web -n shop',
+  'kubectl delete namespace shop',
+  'helm uninstall shop',
+  'redis-cli FLUSHALL',
+  'sudo reboot',
 ])('removes a command that the reader is not asked to run: %s', (command) =>
   expect(checkReply(`The fix is ${command}, I think.`, { guard })).toBe(`The fix is ${refusedCommand}, I think.`),
 );
@@ -56,8 +60,8 @@ test('a message that repeats the input of a model keeps only names and values', 
   ));
 
 test('advice keeps names and values, but no command', () =>
-  expect(checkReply({ advice: 'Watch `cart` with `kubectl get pods`.' }, { guard })).toEqual({
-    advice: `Watch \`cart\` with ${refusedCommand}.`,
+  expect(checkReply({ advice: 'Watch `cart` with `kubectl get pods`, then aws s3 rb s3://logs.' }, { guard })).toEqual({
+    advice: `Watch \`cart\` with ${refusedCommand}, then ${refusedCommand}.`,
   }));
 
 test.each([
@@ -65,6 +69,7 @@ test.each([
   '`$DATABASE_URL` is unset in `cart`, and `shared_buffers = 8B` is invalid.',
   'It logs `host not found` and `<nil>` since `proxy_read_timeout 1s;` was set.',
   'The slow query is `SELECT * FROM orders`, and it blocks an ALTER TABLE.',
+  'Now mysql rejects the login, sh exits with 127, and the helm upgrade did not finish.',
   'The JVM starts with -Xmx512m, and `memory: 256Mi` is too low.',
 ])('leaves prose, names and values as they are: %s', (text) => expect(checkReply(text, { guard })).toBe(text));
 
