@@ -21,6 +21,7 @@ import { describeRollbackResult } from '../../execution/verification/rollback.ts
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
 import { isUndone } from '../controls/list.ts';
 import type { OverviewFacts } from './facts.ts';
+import { describeConfirmation } from './verdicts.ts';
 
 const maxDetailLength = 300;
 
@@ -34,7 +35,10 @@ interface Attempt {
   name: string;
 }
 
-/** Describes what became of each plan, oldest first. Consecutive fixes that did not help share an entry. Plans that are waiting or were replaced are left out. */
+/**
+ * Describes what became of each plan, oldest first. Consecutive fixes that did not help share an entry, and what confirmed
+ * a recovery follows its fix. Plans that are waiting or were replaced are left out.
+ */
 export function describeAttempts(facts: OverviewFacts): string[] {
   const attempts = facts.proposals.map((proposal) => {
     const own = facts.operations.filter((item) => item.proposal === proposal.id).sort(compareOperations);
@@ -53,7 +57,12 @@ export function describeAttempts(facts: OverviewFacts): string[] {
     sentences.push(...own.filter(isFinal).flatMap((record) => describeFinalStep(attempt, record)));
     const present = sentences.filter(Boolean);
     const isPlainMiss = present.at(-1) === staysInEffect;
-    return { at: proposal.createdAt, text: present.join(' '), miss: isPlainMiss ? attempt : undefined };
+    return {
+      id: proposal.id,
+      at: proposal.createdAt,
+      text: present.join(' '),
+      miss: isPlainMiss ? attempt : undefined,
+    };
   });
   const groups: (typeof attempts)[] = [];
   for (const item of attempts.sort(compareByTime).filter(({ text }) => text !== '')) {
@@ -62,9 +71,13 @@ export function describeAttempts(facts: OverviewFacts): string[] {
     if (last && previous && item.miss && describeActors(previous) === describeActors(item.miss)) last.push(item);
     else groups.push([item]);
   }
-  return groups.flatMap((group) =>
+  const entries = groups.flatMap((group) =>
     group.length > 1 ? describeMisses(group.flatMap(({ miss }) => miss ?? [])) : group.map(({ text }) => text),
   );
+  const confirmation = describeConfirmation(facts);
+  if (confirmation === undefined) return entries;
+  const fix = groups.findIndex((group) => group.some(({ id }) => id === confirmation.proposal));
+  return entries.toSpliced(fix === -1 ? entries.length : fix + 1, 0, confirmation.text);
 }
 
 const staysInEffect = 'It stays in effect.';

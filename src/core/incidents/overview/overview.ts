@@ -25,7 +25,6 @@ import { describeNow } from './now.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { explainFinding, formatSubject } from './problem.ts';
 import { describeCaution, describeProgress } from './progress.ts';
-import { describeConfirmation } from './verdicts.ts';
 
 const maxAlertTitles = 3;
 const maxOthers = 3;
@@ -63,11 +62,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen,
-    done: [
-      ...describeAttempts(facts),
-      ...describeConfirmation(facts),
-      ...(ending === undefined || isEndingCause ? [] : [ending]),
-    ],
+    done: [...describeAttempts(facts), ...(ending === undefined || isEndingCause ? [] : [ending])],
     next: { text, commands },
     ...(isEscalated ? describeFindings(facts) : { changes: [], ruledOut: [], notChecked: [] }),
     page: findMatchingPage(incident, reasoning)?.document,

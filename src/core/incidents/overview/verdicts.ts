@@ -16,14 +16,21 @@ export function describeWait({ canQuote }: OverviewFacts, { verdict, message, ex
   return [verdict === 'looks_healthy' && confirmationNeed, expected].filter(Boolean).join(' ');
 }
 
+/** A statement about a recovery, and the plan that it follows. That is absent if no plan was verified. */
+export interface Confirmation {
+  text: string;
+  proposal: string | undefined;
+}
+
 /** Says once what confirmed the recovery of an incident, or what would have, however many fixes it had. */
-export function describeConfirmation(facts: OverviewFacts): string[] {
+export function describeConfirmation(facts: OverviewFacts): Confirmation | undefined {
   const { status } = facts.incident;
-  if (!isHealthyAgain(status)) return [];
-  const verification = listCurrentPlans(facts)
-    .map(({ proposal }) => facts.verifications.get(proposal.id))
-    .findLast((item) => item?.verdict === status && item.reason === undefined);
-  if (facts.canQuote && verification) return [verification.message];
-  if (status === 'recovered') return [];
-  return [verification && !measuresWork(verification.indicators) ? noWorkMeasured : confirmationNeed];
+  if (!isHealthyAgain(status)) return undefined;
+  const { proposal, verification } =
+    listCurrentPlans(facts)
+      .map(({ proposal: { id } }) => ({ proposal: id, verification: facts.verifications.get(id) }))
+      .findLast((item) => item.verification?.verdict === status && item.verification.reason === undefined) ?? {};
+  if (facts.canQuote && verification) return { text: verification.message, proposal };
+  if (status === 'recovered') return undefined;
+  return { text: verification && !measuresWork(verification.indicators) ? noWorkMeasured : confirmationNeed, proposal };
 }

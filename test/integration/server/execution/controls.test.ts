@@ -273,7 +273,7 @@ describe('an undo', () => {
     await server.reach('recovered');
     expect(await server.details()).toMatchObject({
       incident: { reason: incident.reason, closedAt: incident.closedAt },
-      overview: { ...overview, done: expect.arrayContaining([...overview.done, expect.stringContaining(result)]) },
+      overview: { ...overview, done: [...overview.done, expect.stringContaining(result)] },
       controls: [{ type: 'undo' }],
     });
   });

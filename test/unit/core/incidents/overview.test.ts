@@ -621,6 +621,13 @@ test("a model's statements say why, and are not repeated as the title or a capti
   });
 });
 
+test('a title has no final period', () => {
+  const findings = [{ ...lambdaFinding, cause: { id: 'llm', title: 'The pool of api is too small.' }, origin: 'llm' }];
+  expect(summarize(escalated({ diagnosis: { evidenceGaps: [], findings } })).title).toBe(
+    'The pool of api is too small',
+  );
+});
+
 test('a message leaves out the commands of the next step, and keeps names', () => {
   const next = { text: 'Check `cart`, then `web`: `kubectl describe pod cart`.', commands: ['kubectl get pods'] };
   const overview = { ...summarize(escalated({})), next };
