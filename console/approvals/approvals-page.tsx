@@ -15,6 +15,7 @@ import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { useIsNearScreen } from '../components/use-is-near-screen.ts';
 import { HeaderContext, NowAndWhy } from '../incident/header-parts.tsx';
 import { ApprovalPanel } from './approval-panel.tsx';
 import { BulkDecisionButtons } from './bulk-decision.tsx';
@@ -89,15 +90,17 @@ const headerRefetchIntervalMs = 60_000;
 
 function ApprovalCard({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
   const { name, planHash, incident, project } = approvalRequest;
-  // The list leaves out the headers.
+  const [ref, isNearScreen] = useIsNearScreen();
+  // The list leaves out the headers, because each needs the records of its incident.
   const query = useQuery({
     queryKey: ['approval-header', name, planHash],
     queryFn: ({ signal }) => api.call('get-approval', { params: { approvalRequest: name }, signal }),
     select: ({ header }) => header,
+    enabled: isNearScreen,
     refetchInterval: headerRefetchIntervalMs,
   });
   return (
-    <article className="mg-panel">
+    <article ref={ref} className="mg-panel">
       <QueryContent query={query} label="The incident" lines={5}>
         {(header) => (
           <div className="mg-approval">

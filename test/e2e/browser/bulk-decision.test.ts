@@ -54,3 +54,24 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
   expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash })]);
 });
+
+test('a long list of requests loads the header of each only when the user scrolls to it', async () => {
+  const server = await startDemoServer();
+  const approvalRequest = await server.waitForApprovalRequest();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  const items = Array.from({ length: 40 }, (_, index) => ({ ...approvalRequest, id: `r${index}`, name: `r${index}` }));
+  await page.route('**/api/v1/approvals?*', (route) => route.fulfill({ json: { items } }));
+  const loaded: string[] = [];
+  await page.route('**/api/v1/approvals/r*', async (route) => {
+    const url = route.request().url();
+    loaded.push(url.slice(url.lastIndexOf('/') + 1));
+    await route.fulfill({ response: await route.fetch({ url: url.replace(/r\d+$/, approvalRequest.name) }) });
+  });
+  await page.goto(`${server.address}/approvals`);
+  const cards = page.getByRole('article');
+  await cards.first().getByText('Why', { exact: true }).waitFor();
+  await cards.last().scrollIntoViewIfNeeded();
+  await cards.last().getByText('Why', { exact: true }).waitFor();
+  expect(loaded).not.toContain('r20');
+});
