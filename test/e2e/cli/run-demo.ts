@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { openDemoCluster } from '../../../src/adapters/demo/index.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
@@ -31,6 +32,8 @@ export async function runDemo(defaultConfig: string, killAtMs: number | undefine
   const startedAt = performance.now();
   const args = ['--demo', '--default-config', defaultConfig];
   let running = spawnServer(data, args);
+  // If another run fails the test, this one is abandoned.
+  onTestFinished(() => void running.child.kill('SIGKILL'));
   let killed = false;
   const kill = async () => {
     killed = true;
@@ -42,10 +45,8 @@ export async function runDemo(defaultConfig: string, killAtMs: number | undefine
     const elapsed = performance.now() - startedAt;
     const untilKill = killAtMs === undefined || killed ? Number.POSITIVE_INFINITY : killAtMs - elapsed;
     // Fail immediately if the server exits unexpectedly.
-    if (elapsed > timeoutMs || running.child.exitCode !== null) {
-      running.child.kill('SIGKILL');
+    if (elapsed > timeoutMs || running.child.exitCode !== null || running.child.signalCode !== null)
       throw new Error(`the demo did not finish; killed at ${killAtMs} ms; data in ${data}; ${running.output()}`);
-    }
     if (untilKill <= 0) await kill();
     const incidents = await callApi<ListResponse<Incident>>(data, '/api/v1/incidents');
     const done =
