@@ -79,7 +79,7 @@ const requirements: readonly Requirement[] = [
     title: 'Measure of success',
     isRequired: false,
     listConnected: ({ hasMetrics, hasSuccessCriteria, clusters, awsRegions }) => [
-      hasMetrics && 'metrics',
+      hasMetrics && 'a source of metrics',
       hasSuccessCriteria && 'your own queries or probes',
       // The metrics of an alarm verify a fix of an AWS resource, but say nothing about a cluster's workloads.
       clusters.length === 0 && awsRegions.length > 0 && 'the metrics of your alarms',
