@@ -3,17 +3,18 @@
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
 import type { Change, FieldDiff } from '../../contracts/changes/change.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
-import { Deployment, type KubeObject } from '../../contracts/kubernetes/core.ts';
+import { Deployment, type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
 import type { ActionDraft, StepDraft, Write } from '../actions/action.ts';
-import { listReferences } from '../actions/consumers.ts';
+import { listReferences, readsKey } from '../actions/consumers.ts';
 import { listKnown } from '../actions/edit.ts';
 import { isIncrease } from '../actions/safety/effects/amounts.ts';
 import type { FieldEdit } from '../actions/safety/effects/field-edits.ts';
 import { listFieldEdits } from '../actions/safety/effects/field-edits.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
+import { isActivePod } from '../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { workloadSelectsPod } from '../evidence/cluster/workloads/ownership.ts';
 import { isWorker } from '../evidence/graph/dependency-path.ts';
@@ -63,17 +64,20 @@ function hasOutdatedPod(cluster: ClusterState, object: KubeObject): boolean {
   const changes = cluster.signals('changes', namespace);
   if (workload === undefined || changes.is !== 'found') return false;
   const starts = listKnown(cluster, 'Pod', namespace)
-    .filter((pod) => workloadSelectsPod(workload, pod))
+    .flatMap((pod) => Pod.safeParse(pod).data ?? [])
+    .filter((pod) => isActivePod(pod) && workloadSelectsPod(workload, pod))
     .flatMap(({ metadata }) => parseInstant(metadata.creationTimestamp) ?? []);
+  const isRead = (change: Change) =>
+    listReferences(object.spec, change.object.name).some((reference) => readsKey(reference, listChangedKeys(change)));
   return changes.items
-    .filter((change) => editsConfigMapData(change) && listReferences(object.spec, change.object.name).length > 0)
+    .filter((change) => change.object.kind === 'ConfigMap' && isRead(change))
     .some(({ at, notBefore = at }) => starts.some((start) => start < notBefore));
 }
 
-/** A source reports the changed paths either with their values or without them. */
-function editsConfigMapData({ object, diff = [], fields = [] }: Change): boolean {
-  const roots = [...diff.map(({ path }) => path[0]), ...fields.map((field) => field.split(/[.[]/)[0])];
-  return object.kind === 'ConfigMap' && roots.some((root) => root === 'data' || root === 'binaryData');
+/** Lists the keys that a change to a ConfigMap has edited. A source reports paths either with their values or without them. */
+function listChangedKeys({ diff = [], fields = [] }: Change): string[] {
+  const paths = [...diff.map(({ path }) => path.slice(0, 2).join('.')), ...fields];
+  return paths.flatMap((path) => /^(?:data|binaryData)\.(.+)/.exec(path)?.[1] ?? []);
 }
 
 /** Building one plan asks several times, and each answer compares the whole object. */

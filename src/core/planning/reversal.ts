@@ -172,7 +172,8 @@ export function findRemainingCause(
   );
   if (call.id === 'workload.roll-back' && isSameSpec && !(blamed && overwrites(writes, blamed)))
     return 'the earlier revision has the same pod spec, so its pods may fail too when they are next replaced';
-  // Such a restart completes a release. If that is not why a model chose it, the model calls its plan a stopgap.
+  // A restart that loads a changed ConfigMap completes a release, so it leaves no cause. A model that restarts for
+  // another reason marks its plan as a stopgap.
   if (call.source === 'llm' && loadsNewerConfiguration(cluster, draft)) return undefined;
   const mitigations = listMitigations(draft);
   const isRepair =

@@ -155,9 +155,17 @@ test.each([
   ['that change may be older than they are', true, 'settings', 0.5, { fields: ['data.db'], notBefore: hoursAgo(2) }],
   ['they started after that change', true, 'settings', 2, { fields: ['data.db'] }],
   ['only a label of its ConfigMap has changed', true, 'settings', 0.5, { fields: ['metadata.labels.team'] }],
+  ['only a key that they do not read has changed', true, 'settings', 0.5, { fields: ['data.port'] }],
   ['another ConfigMap has changed', true, 'other', 0.5, { fields: ['data.db'] }],
 ])("an LLM's restart of pods leaves the cause if %s: %s", (_, isLeft, name, hours, details) => {
-  const objects = web({ container: { envFrom: [{ configMapRef: { name: 'settings' } }] } });
+  const env = [{ name: 'DB', valueFrom: { configMapKeyRef: { name: 'settings', key: 'db' } } }];
+  const evicted = object(
+    'Pod',
+    'web-evicted',
+    { spec: { containers: [{ name: 'app' }] }, status: { phase: 'Failed' } },
+    { labels: { app: 'web' }, creationTimestamp: hoursAgo(9) },
+  );
+  const objects = [...web({ container: { env } }), evicted];
   const change = { at: hoursAgo(hours), object: { kind: 'ConfigMap', namespace: 'shop', name }, message: 'changed' };
   const record = toRecord({ objects });
   record.reads.push({
