@@ -66,15 +66,21 @@ const unmarkedCommand = compileTrustedPattern(
 
 const removeUnmarked = (prose: string): string => prose.replace(unmarkedCommand, refusedCommand);
 
-/** A clause that goes on from the name of a program. Most are prose, as in "the helm upgrade at 10:02". */
-const possibleCommand = compileTrustedPattern(String.raw`(?<![\w./-])${program} ${restOfClause}`, 'gm');
+/** The name of a program. After an article it is part of a noun, as in "the helm uninstall at 10:02". */
+const programName = compileTrustedPattern(String.raw`(?<![\w./-]|\b(?:[Aa]n?|[Tt]he) )${program} `, 'g');
+/** The text from the name of a program to the end of its clause. */
+const possibleCommand = compileTrustedPattern(programName.source + restOfClause, 'gm');
+/** The guard reads the rest of a clause for each name in it, so more would cause quadratic work. */
+const maxProgramsPerClause = 5;
 
-/** Removes what would be destructive if a reader took it for a command, however the sentence introduces it. */
-function removeDestructive(prose: string, guard: CommandGuard): string {
-  return prose.replace(possibleCommand, (command) =>
-    guard({ command }).verdict === 'refuse' ? refusedCommand : command,
-  );
-}
+/** Removes what would be destructive if a reader took it for a command, even if the sentence does not ask for that. */
+const removeDestructive = (prose: string, guard: CommandGuard): string =>
+  prose.replace(possibleCommand, (clause) => {
+    const start = [...clause.matchAll(programName)]
+      .slice(0, maxProgramsPerClause)
+      .find(({ index }) => guard({ command: clause.slice(index) }).verdict === 'refuse');
+    return start ? clause.slice(0, start.index) + refusedCommand : clause;
+  });
 
 /** Removes all code but names and values from a text that has a model's words, and marks its unknown names. */
 export function checkMessage(message: string, configuration: Configuration | undefined): string {

@@ -54,6 +54,11 @@ test.each([
   expect(checkReply(`The fix is ${command}, I think.`, { guard })).toBe(`The fix is ${refusedCommand}, I think.`),
 );
 
+test('finds a destructive command after the name of another program', () =>
+  expect(checkReply('Since helm broke it the fix is kubectl delete ns shop.', { guard })).toBe(
+    `Since helm broke it the fix is ${refusedCommand}.`,
+  ));
+
 test('a message that repeats the input of a model keeps only names and values', () =>
   expect(checkMessage('`cart`, `memory: 1Gi`, `make clean`, `>/data/db`', configuration)).toBe(
     `\`cart\`, \`memory: 1Gi\`, ${refusedCommand}, ${refusedCommand}`,
@@ -70,6 +75,7 @@ test.each([
   'It logs `host not found` and `<nil>` since `proxy_read_timeout 1s;` was set.',
   'The slow query is `SELECT * FROM orders`, and it blocks an ALTER TABLE.',
   'Now mysql rejects the login, sh exits with 127, and the helm upgrade did not finish.',
+  'The helm uninstall at 10:02 deleted the Service, and a kubectl delete removed its claim.',
   'The JVM starts with -Xmx512m, and `memory: 256Mi` is too low.',
 ])('leaves prose, names and values as they are: %s', (text) => expect(checkReply(text, { guard })).toBe(text));
 
