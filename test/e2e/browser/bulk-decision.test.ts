@@ -61,7 +61,7 @@ test('a long list of requests loads the header of each only when the user scroll
   const { page } = await browser.open();
   await signInToConsole(page, server);
   const items = Array.from({ length: 40 }, (_, index) => ({ ...approvalRequest, id: `r${index}`, name: `r${index}` }));
-  await page.route('**/api/v1/approvals?*', (route) => route.fulfill({ json: { items } }));
+  await page.route('**/api/v1/approvals?*', (route) => route.fulfill({ json: { items, cursor: null } }));
   const loaded: string[] = [];
   await page.route('**/api/v1/approvals/r*', async (route) => {
     const url = route.request().url();
