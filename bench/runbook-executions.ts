@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApprovalList } from '../src/contracts/api/approvals.ts';
@@ -69,11 +70,16 @@ async function measure(server: BenchServer, ssh: Awaited<ReturnType<typeof start
   } finally {
     await flag.stop();
   }
-  await pollUntil(
-    'all recoveries',
-    async () => (await listExecutions()).every(({ outcome }) => outcome === 'recovered') || undefined,
+  const outcomes = await pollUntil(
+    'all verdicts',
+    async () => {
+      const all = (await listExecutions()).map(({ outcome }) => outcome);
+      return all.includes('pending') ? undefined : all;
+    },
     patience,
   );
+  // The check never failed, so it cannot confirm a recovery.
+  assert.deepEqual(new Set(outcomes), new Set(['looks_healthy']));
   return { before, peak: readPeakMegabytes(server) };
 }
 
