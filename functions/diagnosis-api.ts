@@ -3,6 +3,7 @@ import { diagnosisHandlers } from '../src/core/routes/diagnoses.ts';
 import { evidenceTestHandlers } from '../src/core/routes/evidence-sources.ts';
 import { proposalHandlers } from '../src/core/routes/proposals.ts';
 import { repositoryTestHandlers } from '../src/core/routes/repositories.ts';
+import { setupHandlers } from '../src/core/routes/setup.ts';
 import { submissionHandlers } from '../src/core/routes/submissions.ts';
 import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
@@ -13,9 +14,9 @@ import { git } from '../src/runtime/aws/ports/git.ts';
 import { parser } from '../src/runtime/aws/ports/parser.ts';
 import { renderer } from '../src/runtime/aws/ports/renderer.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
-import { clock, ids, inventory } from '../src/runtime/aws/ports/system.ts';
+import { clock, ids, inventory, site } from '../src/runtime/aws/ports/system.ts';
 
-/** Serves the routes that read from a cluster. */
+/** Serves the routes that read from a cluster or an evidence source. */
 export const handler = createRouteHandler(
   [
     diagnosisHandlers,
@@ -24,6 +25,7 @@ export const handler = createRouteHandler(
     clusterHandlers,
     evidenceTestHandlers,
     repositoryTestHandlers,
+    setupHandlers,
   ],
   {
     clock,
@@ -38,5 +40,6 @@ export const handler = createRouteHandler(
     git,
     renderer,
     parser,
+    site,
   },
 );

@@ -121,7 +121,7 @@ const specs = {
     secrets: 'link-key',
   },
   'diagnosis-api': {
-    routes: ['diagnoses', 'submissions', 'proposals', 'clusters', 'evidence-tests', 'repository-tests'],
+    routes: ['diagnoses', 'submissions', 'proposals', 'clusters', 'evidence-tests', 'repository-tests', 'setup'],
     timeoutSeconds: apiTimeoutSeconds,
     writes: ['idempotencyKeys', 'reports', 'incidents', 'scanUsage'],
     appends: ['vetoes'],

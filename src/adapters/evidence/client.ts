@@ -95,6 +95,7 @@ function createClient(
       }),
     queryMetrics: (query) => call(query.budget, (reader) => reader.queryMetrics(query)),
     countRequests: (query) => call(query.budget, (reader) => reader.countRequests(query)),
+    locateRequestMetrics: (query) => call(query.budget, (reader) => reader.locateRequestMetrics(query)),
     findAlertRule: (query) => call(query.budget, (reader) => reader.findAlertRule(query)),
     sampleAlerts: (query) => call(query.budget, (reader) => reader.sampleAlerts(query)),
     searchLogs: (query) => call(query.budget, (reader) => reader.searchLogs(query)),

@@ -23,3 +23,9 @@ export function toRequestSeries(
   };
   return Object.entries(metrics).flatMap(([name, values]) => (values.length === 0 ? [] : { name, labels, values }));
 }
+
+/** Implements `locateRequestMetrics` for a source whose metrics include those of `toRequestSeries`. */
+export function locateRequestSeries(series: readonly MetricSeries[]): string[] {
+  const rates = series.filter(({ name }) => name === 'request_success_percent');
+  return [...new Set(rates.flatMap(({ labels }) => labels.namespace ?? labels.service ?? []))];
+}

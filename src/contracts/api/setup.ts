@@ -39,16 +39,20 @@ export const TestAlertProgress = z.strictObject({
 export type TestAlertProgress = z.infer<typeof TestAlertProgress>;
 nameSchema({ TestAlertProgress }, 'How far a test alert has come.');
 
-/** Routes that lead an owner from a new server to a working one. */
-export const setupRoutes = defineRoutes('setup', ['store', 'objects', 'settings', 'inventory', 'site'], {
+/** The route that leads an owner from a new server to a working one. */
+export const setupRoutes = defineRoutes('setup', ['clock', 'store', 'settings', 'inventory', 'site', 'evidence'], {
   'get-checklist': {
     endpoint: 'GET /api/v1/setup',
     summary: 'List what is connected and what is missing',
     access: { role: 'owner' },
     response: Checklist,
   },
+});
+
+/** It has its own path, because on AWS the function that reads evidence sources cannot read stored evidence. */
+export const testAlertRoutes = defineRoutes('test-alerts', ['store', 'objects', 'inventory', 'site'], {
   'get-test-alert': {
-    endpoint: 'GET /api/v1/setup/test-alerts/:delivery',
+    endpoint: 'GET /api/v1/test-alerts/:delivery',
     summary: 'Follow a test alert to its incident, the cluster, the model and each channel',
     description: 'Pass the `delivery` of a webhook test without a payload, and poll until no check is `pending`.',
     access: { role: 'owner' },

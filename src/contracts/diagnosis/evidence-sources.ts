@@ -75,7 +75,3 @@ export function parseOptionValue(option: SourceOption | undefined, text: string)
   if (option.kind === 'list' && !text.startsWith('[')) return text.split(',').flatMap((item) => item.trim() || []);
   return tryParseJson(text) ?? text;
 }
-
-/** Whether a source has metrics, by which a fix can be verified. */
-export const isMetricSource = ({ type }: { type: string }): boolean =>
-  ['prometheus', 'datadog', 'cloudwatch'].includes(type);

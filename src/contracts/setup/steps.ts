@@ -124,6 +124,12 @@ export const setupSteps = {
   cluster: connectCluster,
   alertmanager: connectAlertmanager,
   prometheus: connectPrometheus,
+  requestQueries: (site, cluster = 'CLUSTER_NAME') => [
+    {
+      text: 'If your services count requests in other metrics of Prometheus, save queries for them instead.',
+      code: `${getOwnerCommand(site)} services requests WORKLOAD --cluster ${quoteShellWord(cluster)} -n NAMESPACE --total-query QUERY --error-query QUERY --save`,
+    },
+  ],
   recipient: addRecipient,
   aws: (site) => [
     ...(site.mode === 'aws'

@@ -11,7 +11,7 @@ import { questionHandlers } from './questions.ts';
 import { reflexionHandlers } from './reflexion.ts';
 import { runbookDraftHandlers } from './runbooks.ts';
 import { serviceHandlers } from './services.ts';
-import { setupHandlers } from './setup.ts';
+import { testAlertHandlers } from './test-alerts.ts';
 import { webSocketTicketHandlers } from './websocket-tickets.ts';
 
 /**
@@ -33,5 +33,5 @@ export const generalHandlers = [
   runbookDraftHandlers,
   serviceHandlers,
   llmUsageHandlers,
-  setupHandlers,
+  testAlertHandlers,
 ] as const;

@@ -13,6 +13,7 @@ import { receiveWebhookHandlers } from './receive-webhook.ts';
 import { repositoryHandlers, repositoryTestHandlers } from './repositories.ts';
 import { serviceFixHandlers } from './service-fixes.ts';
 import { sessionHandlers } from './session.ts';
+import { setupHandlers } from './setup.ts';
 import { submissionHandlers } from './submissions.ts';
 import { configHandlers, healthHandlers, openApiHandlers } from './system.ts';
 import { webhookHandlers } from './webhooks.ts';
@@ -43,4 +44,5 @@ export const routeGroups = [
   llmModelHandlers,
   serviceFixHandlers,
   submissionHandlers,
+  setupHandlers,
 ] as const;

@@ -1,6 +1,6 @@
 // What a team has to connect before Mendgate can take a real incident from its alert to a verified fix.
 import type { Checklist, ChecklistItem, SetupStep } from '../../contracts/api/setup.ts';
-import { formatCount } from '../../contracts/common/text.ts';
+import { addPeriod, formatCount, joinSentences, normalizeLine } from '../../contracts/common/text.ts';
 import { type KnownSite, setupSteps } from '../../contracts/setup/steps.ts';
 
 /** What a tenant has connected. The simulated cluster and its alerts do not count. */
@@ -18,9 +18,20 @@ export interface SetupFacts {
   /** How many approvers have an email address. */
   recipients: number;
   hasModel: boolean;
-  hasMetrics: boolean;
+  metrics: SourceMetrics[];
   /** Whether a user has said what success is for some workload or service. */
   hasSuccessCriteria: boolean;
+}
+
+/** Where an evidence source has request metrics. */
+export interface SourceMetrics {
+  source: string;
+  /** Namespaces or services. */
+  locations: string[];
+  /** Why the source could not be read. */
+  error?: string;
+  /** Whether it can run a team's own queries for requests. */
+  canRunQueries: boolean;
 }
 
 interface Requirement extends Pick<ChecklistItem, 'id' | 'title' | 'isRequired'> {
@@ -28,6 +39,8 @@ interface Requirement extends Pick<ChecklistItem, 'id' | 'title' | 'isRequired'>
   listConnected(facts: SetupFacts): (string | false)[];
   /** What does not work without it. */
   consequence: string;
+  /** Says why what is connected does not meet the requirement. */
+  explain?(facts: SetupFacts): string[];
   listSteps(facts: SetupFacts): SetupStep[];
 }
 
@@ -78,24 +91,44 @@ const requirements: readonly Requirement[] = [
     id: 'measure',
     title: 'Measure of success',
     isRequired: false,
-    listConnected: ({ hasMetrics, hasSuccessCriteria, clusters, awsRegions }) => [
-      hasMetrics && 'a source of metrics',
+    listConnected: ({ metrics, hasSuccessCriteria, clusters, awsRegions }) => [
+      describeLocations(metrics),
       hasSuccessCriteria && 'your own queries or probes',
       // The metrics of an alarm verify a fix of an AWS resource, but say nothing about a cluster's workloads.
       clusters.length === 0 && awsRegions.length > 0 && 'the metrics of your alarms',
     ],
     consequence: 'After a fix, Mendgate can see that pods are healthy, but not that requests succeed again.',
-    listSteps: ({ site, clusters }) => setupSteps.prometheus(site, clusters[0]),
+    explain: ({ metrics }) =>
+      metrics.map(({ source, error }) =>
+        error === undefined
+          ? `Source ${source} has no request metrics of your services.`
+          : `Source ${source} could not be read: ${addPeriod(error)}`,
+      ),
+    listSteps: ({ site, clusters, metrics }) => [
+      ...setupSteps.prometheus(site, clusters[0]),
+      ...(metrics.some(({ canRunQueries }) => canRunQueries) ? setupSteps.requestQueries(site, clusters[0]) : []),
+      { text: 'Datadog APM has request metrics too, and so does CloudWatch with the option applicationSignals.' },
+    ],
   },
 ];
 
+const maxLocations = 5;
+
+/** Names a few of the places that have request metrics, or returns false if none does. */
+function describeLocations(metrics: readonly SourceMetrics[]): string | false {
+  const names = [...new Set(metrics.flatMap(({ locations }) => locations))].sort();
+  const listed = names.slice(0, maxLocations).map((name) => normalizeLine(name, 63));
+  const more = names.length > listed.length ? ` and ${names.length - listed.length} more` : '';
+  return names.length > 0 && `request metrics (${listed.join(', ')}${more})`;
+}
+
 /** Says of each requirement what meets it, or how to meet it in the way that this server is deployed. */
 export function buildChecklist(facts: SetupFacts): Checklist {
-  const items = requirements.map(({ listConnected, consequence, listSteps, ...item }): ChecklistItem => {
+  const items = requirements.map(({ listConnected, consequence, explain, listSteps, ...item }): ChecklistItem => {
     const connected = listConnected(facts).filter(Boolean);
-    return connected.length > 0
-      ? { ...item, isDone: true, message: connected.join(', '), steps: [] }
-      : { ...item, isDone: false, message: consequence, steps: listSteps(facts) };
+    if (connected.length > 0) return { ...item, isDone: true, message: connected.join(', '), steps: [] };
+    const message = joinSentences(...new Set(explain?.(facts)), consequence);
+    return { ...item, isDone: false, message, steps: listSteps(facts) };
   });
   const [testWebhook] = facts.webhooks;
   const isTestable = items.every(({ isDone, isRequired }) => isDone || !isRequired);

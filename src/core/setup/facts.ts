@@ -1,11 +1,9 @@
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
-import { isMetricSource } from '../../contracts/diagnosis/evidence-sources.ts';
 import { Incident } from '../../contracts/incidents/incident.ts';
 import { isTestIncident } from '../../contracts/setup/test-alert.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { listChannels } from '../notifications/channels/channels.ts';
-import { listStoredSources } from '../platform/access/evidence-sources/stored.ts';
 import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
 import { isPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -14,36 +12,36 @@ import { indexes } from '../platform/store/keys.ts';
 import { iterateList } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import type { SetupFacts } from './checklist.ts';
+import { listSourceMetrics } from './request-metrics.ts';
 
-/** Reads what the caller's tenant has connected. It contacts none of it. */
+/** Reads what the caller's tenant has connected. It contacts only the sources of metrics. */
 export async function loadSetupFacts(
-  ports: Pick<Ports, 'store' | 'settings' | 'inventory' | 'site'>,
+  ports: Pick<Ports, 'clock' | 'store' | 'settings' | 'inventory' | 'site' | 'evidence'>,
   { tenant }: Principal,
 ): Promise<SetupFacts> {
   const { store, settings, inventory, site } = ports;
-  const [isPrimary, connected, webhooks, channels, recipients, sources, probes] = await Promise.all([
+  const [isPrimary, connected, webhooks, channels, recipients, probes] = await Promise.all([
     isPrimaryTenant(store, tenant),
     listConnectedClusters(ports, tenant),
     listUsedWebhooks(store, tenant),
     listChannels(store, tenant),
     countRecipients(store, tenant),
-    listStoredSources(store, tenant),
     settings.read(tenant, 'probes'),
   ]);
   const { mode, url, llm } = site.getConfig();
-  const clusters = connected.filter(({ id }) => id !== simulatedClusterId);
+  const clusters = connected.map(({ id }) => id).filter((id) => id !== simulatedClusterId);
   return {
     // The AWS account and the server's host belong to the primary tenant.
     site: { mode, url, ...(isPrimary && site.installation) },
     awsRegions: isPrimary ? [...(inventory.aws?.regions ?? [])] : [],
     receivesAlarms: isPrimary && site.receivesAlarms === true,
-    clusters: clusters.map(({ id }) => id),
+    clusters,
     webhooks,
     channels: channels.filter(({ spec }) => spec.events.length > 0).map(({ name }) => name),
     hasEmail: site.hasEmail === true,
     recipients,
     hasModel: llm === true,
-    hasMetrics: clusters.some(({ hasMetrics }) => hasMetrics) || sources.some(({ config }) => isMetricSource(config)),
+    metrics: await listSourceMetrics(ports, tenant, clusters),
     hasSuccessCriteria: probes.value.verify.length > 0,
   };
 }

@@ -150,8 +150,8 @@ const guardEvidence: Guard<Ports['evidence']> = (evidence, { call }) => ({
     (await evidence.open(scope)).map((client) => {
       const name = `evidence source ${client.name}${scope.cluster === undefined ? '' : ` of cluster ${scope.cluster}`}`;
       const guarded = Object.entries(client).map(([key, method]) => {
-        // A user who has corrected a source need not wait for its circuit.
-        if (typeof method !== 'function' || key === 'test') return [key, method];
+        // A user who has corrected a source need not wait for its circuit, and a slow check of the setup opens none.
+        if (typeof method !== 'function' || key === 'test' || key === 'locateRequestMetrics') return [key, method];
         // A source answers at once for a type of signal that it lacks, which must not close the circuit of another.
         const send = (...args: unknown[]) =>
           call(

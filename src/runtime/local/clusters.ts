@@ -7,7 +7,6 @@ import { readLimitedFile } from '../../adapters/shared/limited-file.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
-import { isMetricSource } from '../../contracts/diagnosis/evidence-sources.ts';
 import { attachSources } from '../../core/platform/access/evidence-sources/attach.ts';
 import type { Cluster, Clusters, InventoryCluster } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
@@ -80,7 +79,6 @@ export function describeClusters(hasDemo: boolean, configs: readonly LocalCluste
     id: config.id,
     ...('context' in config && { context: config.context }),
     ...('namespaces' in config && { namespaces: config.namespaces }),
-    ...(config.evidence?.some(isMetricSource) && { hasMetrics: true as const }),
     identities: clusterIdentities.filter((identity) => config[identity] !== undefined),
   }));
   return hasDemo ? [...configured, { id: simulatedClusterId, identities: [...clusterIdentities] }] : configured;

@@ -61,6 +61,8 @@ async function readLatest(source: EvidenceClient) {
   return series?.map(({ name, labels, values }) => [name, labels.workload, Math.round(values?.at(-1)?.[1] ?? NaN)]);
 }
 
+const locate = (source: EvidenceClient) => source.locateRequestMetrics?.({ at: at(-10), budget: signalBudget });
+
 test.for(withRoutes)('the series of %s tell a right fix from a useless one', async (library) => {
   const rare = { '/items': 4.9, '/checkout?do=fail': 0.1, '/healthz': 0.2 };
   const open = await startPrometheus(
@@ -198,7 +200,9 @@ describe('labels', () => {
       ).replaceAll('pod="cart-', 'pod="nginx-'),
     ],
   ])('show failures with %s', async ([, openMetrics]) => {
-    expect(await verify((await startPrometheus(openMetrics))())).toMatch(/^still_failing: .* 4[345] % of/);
+    const source = (await startPrometheus(openMetrics))();
+    expect(await verify(source)).toMatch(/^still_failing: .* 4[345] % of/);
+    expect(await locate(source)).toEqual(['shop']);
   });
 
   test.for<[string, string]>([
@@ -208,6 +212,14 @@ describe('labels', () => {
     const source = (await startPrometheus(openMetrics))();
     expect(await verify(source)).toMatch(/^looks_healthy/);
     expect((await readLatest(source))?.map(([metric]) => metric)).not.toContain('request_success_percent');
+    expect(await locate(source)).toEqual([]);
+  });
+
+  test('of Kubernetes and of the monitoring stack are not taken for those of a service', async () => {
+    const inNamespace = (namespace: string) => samples.replace('# EOF\n', '').replaceAll('"shop"', `"${namespace}"`);
+    const server = `prometheus_build_info{namespace="metrics"} 1 ${toMillis(at(-20)) / 1000}\n`;
+    const open = await startPrometheus(inNamespace('kube-system') + inNamespace('metrics') + server + samples);
+    expect(await locate(open())).toEqual(['shop']);
   });
 
   test('confirm nothing if every request is rejected after the fix', async () => {

@@ -9,6 +9,7 @@ import {
   type SignalType,
 } from '../../../contracts/diagnosis/signals.ts';
 import type { EvidenceReader, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
+import { locateRequestSeries } from '../request-metrics.ts';
 import type { SourceContext } from '../source.ts';
 import { readServiceCalls, readServiceMetrics } from './application-signals.ts';
 import type { CloudWatchConfig } from './config.ts';
@@ -28,7 +29,7 @@ export function createCloudWatchReader(
   { region, cluster: configured, applicationSignals, logGroups = [] }: CloudWatchConfig,
   { eksCluster, openAws, fetch, signFetch }: Pick<SourceContext, 'eksCluster' | 'openAws' | 'fetch' | 'signFetch'>,
   sleep: SessionAccess['sleep'] = setTimeout,
-): Pick<EvidenceReader, 'read' | 'queryMetrics' | 'searchLogs'> {
+): Pick<EvidenceReader, 'read' | 'queryMetrics' | 'locateRequestMetrics' | 'searchLogs'> {
   const cluster = configured ?? eksCluster;
   const getAccess = (): SessionAccess => ({ ...openAws(region), fetch, sleep });
   return {
@@ -52,6 +53,11 @@ export function createCloudWatchReader(
       >[];
     },
     queryMetrics: async (query) => queryMetrics(openSession(getAccess(), query.budget), query),
+    async locateRequestMetrics({ at, budget }) {
+      if (cluster === undefined) return [];
+      const scope = { cluster, namespace: undefined, end: new Date(toMillis(at)) };
+      return locateRequestSeries(await readServiceMetrics(openSession(getAccess(), budget), scope));
+    },
     async searchLogs(search) {
       if (logGroups.length === 0 && cluster === undefined)
         throw new MendgateError('Unprocessable', 'there is no log group to search', "Set the source's `logGroups`.", {

@@ -13,7 +13,12 @@ export const cloudwatch = defineEvidenceSource({
   config: CloudWatchConfig,
   awsActions: [...signalActions, ...logActions],
   selectAwsActions: ({ logs }) => (logs ? [...signalActions, ...logActions] : signalActions),
-  capabilities: ({ logs }) => ['read', 'queryMetrics', ...(logs ? (['searchLogs'] as const) : [])],
+  capabilities: ({ applicationSignals, logs }) => [
+    'read',
+    'queryMetrics',
+    ...(applicationSignals ? (['locateRequestMetrics'] as const) : []),
+    ...(logs ? (['searchLogs'] as const) : []),
+  ],
   getPeriodSeconds: ({ applicationSignals }) => (applicationSignals ? 60 : 300),
   languages: {
     queryMetrics: `CloudWatch: a Metrics Insights query (the last 3 hours), such as SELECT MAX(CPUUtilization) FROM "AWS/RDS" GROUP BY DBInstanceIdentifier; or metric math, such as SEARCH('{AWS/SQS,QueueName} MetricName="NumberOfMessagesSent"', 'Sum'); or a JSON array of MetricDataQuery`,

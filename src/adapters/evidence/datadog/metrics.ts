@@ -1,6 +1,8 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import type { SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
+import { locateRequestSeries } from '../request-metrics.ts';
 import type { DatadogApi } from './api.ts';
 import { readRequestMetrics } from './apm.ts';
 import { assertOneCluster, findWorkload, formatScope, type TagScope, type Tags, workloadTags } from './tags.ts';
@@ -89,10 +91,7 @@ export async function readMetrics(api: DatadogApi, scope: TagScope, query: Signa
       formula,
     }),
   );
-  // All namespaces are listed, to notice an APM service that runs in several.
-  const by = ['kube_cluster_name', ...workload.by, 'env', 'service'];
-  const running = { queries: [buildQuery('sum:kubernetes.pods.running', inCluster, by)] };
-  const pods = runFormulas(api, [running], at).then(([series = []]) => series.map(({ tags }) => tags));
+  const pods = listPodTags(api, scope, at);
   const parts = Promise.allSettled([
     runFormulas(api, formulas, at).then((results) =>
       agentMetrics.flatMap((metric, index) => toMetricSeries(metric, results[index] ?? [])),
@@ -118,6 +117,21 @@ export async function readMetrics(api: DatadogApi, scope: TagScope, query: Signa
       `Datadog has no metrics of workloads for {${inNamespace}}. Check that the Agent does not exclude them.`,
     );
   return series;
+}
+
+/** Implements `locateRequestMetrics`. */
+export async function locateRequestMetrics(api: DatadogApi, scope: TagScope, at: Instant): Promise<string[]> {
+  const pods = await listPodTags(api, scope, at);
+  assertOneCluster(pods);
+  return locateRequestSeries(await readRequestMetrics(api, { env: scope.env, at, pods: Promise.resolve(pods) }));
+}
+
+/** All namespaces are listed, to notice an APM service that runs in several. */
+async function listPodTags(api: DatadogApi, { cluster }: TagScope, at: Instant): Promise<Tags[]> {
+  const by = ['kube_cluster_name', ...workload.by, 'env', 'service'];
+  const running = buildQuery('sum:kubernetes.pods.running', formatScope({ kube_cluster_name: cluster }), by);
+  const [series = []] = await runFormulas(api, [{ queries: [running] }], at);
+  return series.map(({ tags }) => tags);
 }
 
 /** Groups that have the same labels become one series with their highest values. */

@@ -6,7 +6,7 @@ import { readCalls } from './apm.ts';
 import type { DatadogConfig } from './config.ts';
 import { readDeployments } from './deployments.ts';
 import { searchLogs } from './logs.ts';
-import { readMetrics } from './metrics.ts';
+import { locateRequestMetrics, readMetrics } from './metrics.ts';
 import { findAlertRule, sampleMonitors } from './monitors.ts';
 import { queryMetrics } from './timeseries.ts';
 
@@ -25,6 +25,7 @@ export function createDatadogReader(config: DatadogConfig, context: SourceContex
   return {
     read: async (signal, query) => (await readSignal(signal, query)) as SignalItem<typeof signal>[] | undefined,
     queryMetrics: (query) => queryMetrics(open(query.budget), site, query),
+    locateRequestMetrics: ({ at, budget }) => locateRequestMetrics(open(budget), { cluster, env }, at),
     searchLogs: (query) => searchLogs(open(query.budget), { site, cluster }, query),
     findAlertRule: ({ alert, budget }) => findAlertRule(open(budget), alert),
     sampleAlerts: ({ budget, ...page }) => sampleMonitors(open(budget), page),

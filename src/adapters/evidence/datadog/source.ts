@@ -7,7 +7,7 @@ export const datadog = defineEvidenceSource({
   description: 'Metrics, logs, APM, service dependencies, deployment events and monitors from Datadog.',
   config: DatadogConfig,
   credential: { description: 'API_KEY:APPLICATION_KEY', isRequired: true, addressOptions: ['site', 'url'] },
-  capabilities: () => ['read', 'queryMetrics', 'searchLogs', 'findAlertRule', 'sampleAlerts'],
+  capabilities: () => ['read', 'queryMetrics', 'locateRequestMetrics', 'searchLogs', 'findAlertRule', 'sampleAlerts'],
   getPeriodSeconds: () => 60,
   languages: {
     queryMetrics: 'Datadog metric query, such as sum:trace.http.request.errors{service:cart} by {version}.as_rate()',

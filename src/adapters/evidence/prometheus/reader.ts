@@ -8,6 +8,7 @@ import type {
 import type { SourceContext } from '../source.ts';
 import { applyMatcher, openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
 import type { PrometheusConfig } from './config.ts';
+import { locateRequestMetrics } from './requests/locate.ts';
 import { parsePrometheusResponse } from './response.ts';
 import { createPrometheusSignals } from './signals.ts';
 
@@ -36,6 +37,7 @@ export function openPrometheus(config: PrometheusConfig, context: SourceContext)
       if (uiUrl === undefined) return result;
       return { ...result, link: buildLink(uiUrl, { ...query, query: await applyMatcher(query.query, matcher) }) };
     },
+    locateRequestMetrics: ({ at, budget }) => locateRequestMetrics(open(budget), at),
     findAlertRule: async ({ alert, budget }) => (await import('./rules.ts')).findAlertRule(open(budget), alert),
   };
 }

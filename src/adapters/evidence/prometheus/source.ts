@@ -14,6 +14,6 @@ export const prometheus = defineEvidenceSource({
   selectAwsActions: ({ sigv4Region }) => (sigv4Region === undefined ? [] : awsActions),
   languages: { queryMetrics: 'PromQL' },
   canLimitMetrics: true,
-  capabilities: () => ['read', 'queryMetrics', 'countRequests', 'findAlertRule'],
+  capabilities: () => ['read', 'queryMetrics', 'countRequests', 'locateRequestMetrics', 'findAlertRule'],
   open: async (options, context) => (await import('./reader.ts')).openPrometheus(options, context),
 });

@@ -22,7 +22,7 @@ export { reviewRoutes } from '../reviews.ts';
 export { runbookDraftRoutes, runbookRoutes } from '../runbooks.ts';
 export { serviceFixRoutes, serviceRoutes } from '../services.ts';
 export { killSwitchRoutes, settingRoutes } from '../settings.ts';
-export { setupRoutes } from '../setup.ts';
+export { setupRoutes, testAlertRoutes } from '../setup.ts';
 export { submissionRoutes } from '../submissions.ts';
 export { configRoutes, healthRoutes, openApiRoutes } from '../system.ts';
 export { clusterRoutes, projectRoutes, tenantRoutes } from '../tenancy.ts';

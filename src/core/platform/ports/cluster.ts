@@ -11,8 +11,6 @@ import type { AddressProber } from './probes.ts';
 export type InventoryCluster = ClusterInfo & {
   context?: string | undefined;
   eks?: EksIdentity;
-  /** Set if its configuration has a source of metrics. */
-  hasMetrics?: true;
 };
 
 /** The AWS account that a deployment reads, and a tenant's clusters, which can be in other accounts. */

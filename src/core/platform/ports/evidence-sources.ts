@@ -106,6 +106,8 @@ export interface EvidenceReader extends SignalSource {
   queryMetrics(query: MetricsQuery): Promise<MetricsResult>;
   /** Counts the requests to a workload with each metric that can show a failure. */
   countRequests(query: RequestsQuery): Promise<RequestCounter[]>;
+  /** Lists the namespaces with a metric that can show a failed request. A service without one is listed by name. */
+  locateRequestMetrics(query: { at: Instant; budget: SignalBudget }): Promise<string[]>;
   /** Returns the rule behind an alert, for `queryMetrics`. Undefined if this source cannot run it. */
   findAlertRule(query: { alert: Alert; budget: SignalBudget }): Promise<AlertRule | undefined>;
   /** Returns a page of the source's alert rules, each as the notification that it sends when it fires. */

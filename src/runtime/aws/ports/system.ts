@@ -1,10 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { ulid } from 'ulid';
-import * as z from 'zod';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { ClusterLocation, identifyClusters } from '../../../contracts/deployment/clusters.ts';
-import { isMetricSource } from '../../../contracts/diagnosis/evidence-sources.ts';
 import { isRecording } from '../../../contracts/llm/recording.ts';
 import type { Inventory } from '../../../core/platform/ports/cluster.ts';
 import type { Site } from '../../../core/platform/ports/configuration.ts';
@@ -30,21 +28,11 @@ export const site = memoizePort((environment): Site => {
   };
 });
 
-const ListedCluster = ClusterLocation.extend({ evidence: z.array(z.object({ type: z.string() })).optional() });
-
-/** An EKS cluster without `evidence` has CloudWatch. */
-const hasMetrics = ({ kind, evidence }: z.infer<typeof ListedCluster>): boolean =>
-  evidence?.some(isMetricSource) ?? kind === 'eks';
-
 /** The names of the stack's clusters, and whether its IAM policies allow more tenants. */
 export const inventory = memoizePort((environment): Inventory => {
   const home = { account: environment('ACCOUNT_ID'), region: process.env.AWS_REGION ?? '' };
-  const listed = readClusterFile(environment, ListedCluster);
-  const measured = listed.filter(hasMetrics).map(({ id }) => id);
   return {
-    clusters: identifyClusters(listed, home).map((cluster) =>
-      measured.includes(cluster.id) ? { ...cluster, hasMetrics: true } : cluster,
-    ),
+    clusters: identifyClusters(readClusterFile(environment, ClusterLocation), home),
     defaultCluster: environment('DEFAULT_CLUSTER'),
     aws: { account: environment('ACCOUNT_ID'), regions: environment('TARGET_REGIONS')?.split(',') ?? [] },
     isMultiTenant: environment('MULTI_TENANT') === 'true',

@@ -42,7 +42,8 @@ test('an owner manages users, projects, silences, runbooks, connections and webh
   await deployment.createWebhook('spare');
   await call('PUT', 'webhooks/spare', { cluster: 'prod' });
   const { delivery } = await call('POST', 'webhooks/spare/test', {});
-  await call('GET', `setup/test-alerts/${delivery}`);
+  await call('GET', `test-alerts/${delivery}`);
+  await call('GET', 'setup');
 });
 
 test('an owner checks a cluster and a policy, and handles an incident by hand', async () => {

@@ -3,9 +3,11 @@ import { createApiClient } from '../../../../src/cli/client/api-client.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { runTestAlert } from '../../../../src/contracts/setup/test-alert.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { type FakeSeries, startFakePrometheus } from '../../../support/fakes/fake-prometheus.ts';
 import { setUpSlack } from '../../../support/server/channels.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { administer } from '../../../support/server/tenancy.ts';
 import { type TestServerOptions, tokenFor } from '../../../support/server/test-server.ts';
 
 const connect = ({ address }: HttpTestServer) =>
@@ -41,6 +43,25 @@ test('the demo cluster, an unused built-in webhook, and the alerts of the demo o
   await server.drain();
   await setUpSlack(server);
   expect(await listDone()).toEqual(['alert-source', 'channel']);
+});
+
+test('a Prometheus is a measure of success only once it has request metrics, also if a project owns it', async () => {
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, inventory: { ...ports.inventory, clusters: [{ id: 'prod' }] } }),
+  });
+  const getMeasure = async () => (await connect(server).call('get-checklist')).items.at(-1);
+  const series: FakeSeries[] = [];
+  const config = { type: 'prometheus', url: (await startFakePrometheus(series)).url };
+  await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: [{ cluster: 'prod', namespace: 'shop' }] });
+  await administer(server, 'PUT', '/evidence-sources/metrics', { config, project: 'SHOP' });
+  expect(await getMeasure()).toMatchObject({
+    isDone: false,
+    message: expect.stringContaining('metrics has no request'),
+  });
+
+  const metric = { __name__: 'http_requests_total', namespace: 'shop', code: '200', mendgate_reporter: '0' };
+  series.push({ metricName: 'requests', metric, value: '1' });
+  expect(await getMeasure()).toMatchObject({ isDone: true, message: 'request metrics (shop)' });
 });
 
 test('each test alert reaches the cluster, the model, email and Slack, and its incident is closed', async () => {

@@ -11,7 +11,7 @@ const nothing: SetupFacts = {
   hasEmail: false,
   recipients: 0,
   hasModel: false,
-  hasMetrics: false,
+  metrics: [],
   hasSuccessCriteria: false,
 };
 const listItems = (facts: Partial<SetupFacts>) => buildChecklist({ ...nothing, ...facts }).items;
@@ -29,6 +29,23 @@ test.for<[Partial<SetupFacts>, string[]]>([
   const items = listItems(facts);
   expect(items.filter(({ isDone }) => isDone).map(({ id }) => id)).toEqual(done);
   for (const { isDone, steps } of items) expect(steps.some(({ code }) => code)).toBe(!isDone);
+});
+
+const empty = { source: 'metrics', locations: [], canRunQueries: true };
+const down = { ...empty, error: 'no answer' };
+
+test.for<[SetupFacts['metrics'], boolean, RegExp]>([
+  [[empty], false, /^Source metrics has no request metrics/],
+  [[down, down], false, /^Source metrics could not be read: no answer\. After a fix/],
+  [[down, { ...empty, locations: ['shop', 'auth'] }], true, /^request metrics \(auth, shop\)$/],
+  [[{ ...empty, locations: [...'abcdefg'] }], true, /e and 2 more\)$/],
+])('whether the sources %j are a measure of success', ([metrics, isDone, message]) => {
+  expect(listItems({ metrics }).at(-1)).toMatchObject({ isDone, message: expect.stringMatching(message) });
+});
+
+test.for([true, false])('own queries are suggested only if a source can run them: %s', (canRunQueries) => {
+  const { steps = [] } = listItems({ metrics: [{ ...empty, canRunQueries }] }).at(-1) ?? {};
+  expect(steps.some(({ code }) => code?.includes('--total-query'))).toBe(canRunQueries);
 });
 
 test.for<[string, SetupFacts['site'], string, string]>([

@@ -22,7 +22,17 @@ export const limitSignals = (source: SignalSource, access: ProjectAccess): Signa
 /** Returns a view of a shared source for a project. A source that an owner has assigned to the project has no limit. */
 export function limitSource(source: EvidenceClient, access: ProjectAccess): EvidenceClient {
   if (source.isProjectSource) return source;
-  const { read, searchLogs, queryMetrics, countRequests, readDatabase, database, ...rest } = source;
+  const {
+    read,
+    searchLogs,
+    queryMetrics,
+    countRequests,
+    readDatabase,
+    database,
+    // It would name the namespaces of other projects.
+    locateRequestMetrics: _,
+    ...rest
+  } = source;
   return {
     ...rest,
     ...(read && limitSignals({ read }, access)),

@@ -81,6 +81,7 @@ describe('Application Signals', () => {
       { name: 'request_success_percent', labels, values: [[at, 75]] },
       { name: 'request_latency_p90_milliseconds', labels, values: [[at, 80]] },
     ]);
+    expect(await client.locateRequestMetrics(signalsQuery)).toEqual(['shop']);
   });
 
   test('gives calls with their errors and latency', async () => {

@@ -101,6 +101,14 @@ describe('metrics', () => {
     );
   });
 
+  test.each<[StoredSeries[], string[]]>([
+    [[], []],
+    [traced('cart-api'), ['shop']],
+  ])('locates request metrics only where APM has a service', async (apm, locations) => {
+    const { client, query } = await open({ series: [...running(cart), ...apm] });
+    expect(await client.locateRequestMetrics(query)).toEqual(locations);
+  });
+
   test('counts a service without a series of errors as successful', async () => {
     const series = [...running(cart), ...traced('cart-api').filter(({ metric }) => !metric.startsWith('errors'))];
     expect(await (await open({ series })).readLatest()).toMatchObject({ 'request_success_percent shop cart': 100 });
