@@ -233,7 +233,10 @@ const cases: Record<string, SetUp> = {
   async 'pvc.expand'({ create, namespace: storageClassName }) {
     await create('StorageClass', storageClass, storageClassName);
     const disk = { ...volume, storageClassName, capacity: { storage: '1Gi' }, hostPath: { path: '/data' } };
-    await create('PersistentVolume', { spec: disk }, storageClassName);
+    // If the controller saw the claim first, it would annotate it for a provisioner, and the two copies would differ.
+    await awaitState(await create('PersistentVolume', { spec: disk }, storageClassName), {
+      status: { phase: 'Available' },
+    });
     const ref = await create('PersistentVolumeClaim', { spec: { ...claim, storageClassName } });
     return [await awaitState(ref, { status: { phase: 'Bound' } }), { size: '2Gi' }];
   },
