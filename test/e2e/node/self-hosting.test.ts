@@ -254,7 +254,10 @@ test('the guide leads from its values file, through Alertmanager and an email, t
   const { setup } = JSON.parse(
     await shell('kubectl exec -n mendgate deploy/mendgate -- mendgate doctor --format json || true'),
   );
-  expect(Checklist.parse(setup).items.filter(({ isDone }) => !isDone)).toEqual([]);
+  // The server can read the Prometheus, which has no targets.
+  expect(Checklist.parse(setup).items.filter(({ isDone }) => !isDone)).toMatchObject([
+    { id: 'measure', message: expect.stringContaining('Source prometheus has no request metrics') },
+  ]);
   expect(JSON.parse(await cli('webhooks', 'test', 'alerts', '--format=json')).checks).toMatchObject(
     ['incident', 'cluster', 'model', 'email', 'channel ops'].map((name) => ({ name, status: 'ok' })),
   );
