@@ -14,7 +14,7 @@ import { fetchPlanningState } from '../../../src/core/planning/live-state.ts';
 import { bindBulkheads } from '../../../src/core/platform/access/tenancy/scoped-ports.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
-import type { SignalSource } from '../../../src/core/platform/ports/evidence-sources.ts';
+import type { EvidenceClient, SignalSource } from '../../../src/core/platform/ports/evidence-sources.ts';
 import type { CompletionRequest } from '../../../src/core/platform/ports/llm.ts';
 import type { EmailMessage } from '../../../src/core/platform/ports/notifications.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
@@ -142,6 +142,19 @@ test('stops calling an evidence source that hangs, and keeps reading its cluster
   for (let call = 0; call < 3; call++) await expect(read()).rejects.toThrow(NoResponseError);
   await expect(read()).rejects.toThrow(NotSentError);
   await expect(cluster.get(pod)).rejects.toMatchObject({ code: 'Forbidden' });
+});
+
+test('opens no circuit when a source is too slow for the checklist of the setup', async () => {
+  const { url } = await startHangingServer();
+  const hang = () => fetchText(fetch, url, { maxBytes: 1, timeoutMs: 1 }).then(() => []);
+  const source: EvidenceClient = { name: 'thanos', type: 'prometheus', locateRequestMetrics: hang };
+  const evidence: Ports['evidence'] = { open: async () => [source] };
+  const { startProcess, listOpen } = setUp({ evidence });
+  const [client] = await startProcess()().evidence.open({ tenant: 'acme' });
+  const query = { at: '', budget: { calls: 1, bytes: 1, seconds: 1 } };
+  for (let call = 0; call < 4; call++)
+    await expect(client?.locateRequestMetrics?.(query)).rejects.toThrow(NoResponseError);
+  expect(await listOpen()).toEqual([]);
 });
 
 test('fails the next calls to a model at once after it timed out, and does not charge for them', async () => {

@@ -107,7 +107,12 @@ test("an alert from another project's namespace does not join an incident about 
 test("a shared source gives a project's incident only what is in the project's namespaces", async () => {
   const lines = [undefined, 'payroll', 'shop'].map((namespace) => ({ namespace, text: `in ${namespace}` }));
   const series = ['payroll', 'shop'].map((namespace) => buildSeries({ namespace }, [1]));
-  const shared = { ...buildMetricStore(series), ...buildLogStore(lines), isProjectSource: false };
+  const shared = {
+    ...buildMetricStore(series),
+    ...buildLogStore(lines),
+    locateRequestMetrics: async () => ['payroll', 'shop'],
+    isProjectSource: false,
+  };
   const { server, member } = await setUp([shop], [shared, { ...shared, isProjectSource: true }]);
   const { incident } = (await member('POST', '/incidents', { title: 'Slow', ...shop })).body;
   const { evidence } = scopeStepPorts(server.ports, { tenant, incident });
@@ -116,5 +121,7 @@ test("a shared source gives a project's incident only what is in the project's n
   expect((await common?.searchLogs?.(query))?.lines).toMatchObject([{ text: 'in shop' }]);
   await expect(common?.searchLogs?.({ ...query, namespace: 'payroll' })).rejects.toMatchObject({ code: 'Forbidden' });
   expect((await common?.queryMetrics?.({ ...query, query: 'up' }))?.series).toEqual([series[1]]);
+  expect(common).not.toHaveProperty('locateRequestMetrics');
   expect((await own?.searchLogs?.(query))?.lines).toHaveLength(3);
+  expect(await own?.locateRequestMetrics?.({ at, budget: query.budget })).toEqual(['payroll', 'shop']);
 });

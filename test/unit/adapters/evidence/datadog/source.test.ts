@@ -109,6 +109,15 @@ describe('metrics', () => {
     expect(await client.locateRequestMetrics(query)).toEqual(locations);
   });
 
+  test('does not take a refused request to APM for a lack of request metrics', async () => {
+    const refusal = { status: 403, body: { errors: ['Forbidden'] } };
+    const { client, query } = await open({
+      series: [...running(cart), ...traced('cart-api')],
+      intercept: ({ input }) => (JSON.stringify(input).includes('apm_metrics') ? refusal : undefined),
+    });
+    await expect(client.locateRequestMetrics(query)).rejects.toMatchObject({ code: 'Forbidden' });
+  });
+
   test('counts a service without a series of errors as successful', async () => {
     const series = [...running(cart), ...traced('cart-api').filter(({ metric }) => !metric.startsWith('errors'))];
     expect(await (await open({ series })).readLatest()).toMatchObject({ 'request_success_percent shop cart': 100 });
