@@ -177,7 +177,8 @@ export const omitUndefined = (facts: object): AnalysisResult['facts'] =>
 
 /** Parses the facts of a stored finding, which may be older than its cause's schemas. Undefined if they do not match. */
 export const parseFacts = <S extends FactSchemas>(schemas: S, facts: AnalysisResult['facts']): Facts<S> | undefined =>
-  z.object(schemas).safeParse(facts).data as Facts<S> | undefined;
+  // The schema is used once, so generating code for it would cost more than it saves.
+  z.object(schemas).safeParse(facts, { jitless: true }).data as Facts<S> | undefined;
 
 /** Adapts typed fixes to stored findings. */
 export const bindFacts = <S extends FactSchemas>(schemas: S, fixes: WithFixes<S>['fixes'] = []): Cause['fixes'] =>

@@ -65,8 +65,10 @@ export function captureBatch(plan: Plan, cluster: ClusterState, objects: readonl
   return { failing: dedupe(failing).slice(0, maxMeasured), outdated: dedupe(outdated) };
 }
 
+const BatchBaseline = z.object({ batch: Batch });
+
 const getId = (series: Target): string => `runs ${toTargetKey(series)}`;
-const getBatch = ({ baseline }: Round): Batch | undefined => z.object({ batch: Batch }).safeParse(baseline).data?.batch;
+const getBatch = ({ baseline }: Round): Batch | undefined => BatchBaseline.safeParse(baseline).data?.batch;
 
 /** Whether an object's status, findings and alerts are about a run that had failed before the fix. */
 export const isOutdated = (round: Round, resource: Resource | undefined): boolean =>
