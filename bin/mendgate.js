@@ -1,13 +1,12 @@
 #!/usr/bin/env node
-// Runs the CLI bundle, in a child process with a newer Node.js if the current version is too old.
+// Runs the CLI bundle. Its syntax must load on older Node.js versions, so that they reach the version check.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { exitWithParent, findNode, formatUnsupportedNodeError, isSupportedNode, runInForeground } from './node24.js';
+import './require-node.js';
 
-const launcherPath = fileURLToPath(import.meta.url);
-const root = dirname(dirname(launcherPath));
+const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Installs and builds a source checkout if needed, so that a command never runs outdated code. */
 async function prepareCheckout() {
@@ -16,23 +15,12 @@ async function prepareCheckout() {
   const { isBuilt, targets } = await import('../tools/build-record.js');
   if (existsSync(join(root, 'node_modules')) && Object.values(targets).every(isBuilt)) return;
   await import('../tools/install.js');
-  const { status } = spawnSync(findNode(root) ?? 'node', ['tools/build.ts'], { cwd: root, stdio: ['ignore', 2, 2] });
+  const { status } = spawnSync(process.execPath, ['tools/build.ts'], { cwd: root, stdio: ['ignore', 2, 2] });
   if (status !== 0) throw new Error('The build failed. Check the output above.');
 }
 
 async function launch() {
   if (existsSync(join(root, 'src'))) await prepareCheckout();
-  const node = findNode(root);
-  if (node === undefined) {
-    process.stderr.write(formatUnsupportedNodeError());
-    process.exitCode = 3;
-    return;
-  }
-  if (!isSupportedNode(process.version)) {
-    runInForeground(node, [launcherPath, ...process.argv.slice(2)]);
-    return;
-  }
-  exitWithParent();
   process.env.MENDGATE_ROOT = root;
   await import(pathToFileURL(join(root, 'dist', 'mendgate.js')).href);
 }

@@ -31,12 +31,12 @@ const lazyImports: Plugin = {
   },
 };
 
-/** Options for code that runs on Node.js 24 and loads its rarely used parts on demand. */
+/** Options for code that runs on Node.js 26 and loads its rarely used parts on demand. */
 export const sharedBundleOptions = {
   absWorkingDir: root,
   bundle: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   format: 'esm',
   // Shared code is emitted once, and each entry point loads only the chunks it imports.
   splitting: true,

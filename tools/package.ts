@@ -1,11 +1,11 @@
 // Usage: npm run package -- DIRECTORY [--no-cdk]
-// Writes an installation that needs only Node.js 24. `npm pack DIRECTORY` turns it into the package that is published.
+// Writes an installation that needs only Node.js 26. `npm pack DIRECTORY` turns it into the package that is published.
 // `--no-cdk` leaves out the construct and its assets, which a server does not need.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, existsSync, globSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { minimumNodeMajor } from '../bin/node24.js';
+import { minimumNodeMajor } from '../bin/require-node.js';
 import manifest from '../package.json' with { type: 'json' };
 import { buildOutdated, bundleOptions } from './build.ts';
 import { readBuildRecord, targets } from './build-record.js';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { minimumNodeMajor } from '../../bin/node24.js';
+import { minimumNodeMajor } from '../../bin/require-node.js';
 import { assetPaths } from '../../lib/paths.ts';
 import { bundleOptions } from '../build.ts';
 import { peerPackages, sharedBundleOptions } from '../bundler.ts';

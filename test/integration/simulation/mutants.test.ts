@@ -248,7 +248,7 @@ async function buildBundle(): Promise<Bundle> {
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'esm',
     banner: { js: 'let selectedMutant; export function selectMutant(name) { selectedMutant = name; }' },
     plugins: [plugin],
