@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { selectNamespace } from '../../../src/contracts/kubernetes/any-kind.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createMemoryUploadStore } from '../../../src/adapters/filesystem/upload-store.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ExecutionStore } from '../../../src/asl/index.ts';
 import { callbackTask, createHarness, type Tasks, task, virtualClock } from './harness.ts';

@@ -1,5 +1,5 @@
 // @module-tag slow
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { StateError } from '../../../src/asl/errors.ts';
 import { InvalidDefinitionError, loadMachine } from '../../../src/asl/index.ts';

@@ -1,5 +1,5 @@
 // @module-tag slow
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { OpenLinkResponse } from '../../../../src/contracts/api/links.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SnsMessage } from '../../../../src/contracts/alerts/sns.ts';
 import type { Webhook } from '../../../../src/contracts/alerts/webhook.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import { computeFingerprint, deriveDeliveryId, getCorrelationKey } from '../../../../src/core/alerts/fingerprint.ts';

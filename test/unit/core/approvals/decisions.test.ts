@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { DecisionRequest } from '../../../../src/contracts/api/approvals.ts';
 import type { User } from '../../../../src/contracts/auth/user.ts';

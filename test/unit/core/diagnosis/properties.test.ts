@@ -1,5 +1,5 @@
 // @module-tag slow
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';

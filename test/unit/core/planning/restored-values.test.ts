@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toBlamedField } from '../../../../src/contracts/changes/revert.ts';
 import { restOfRelease, type Suspect } from '../../../../src/contracts/changes/suspect.ts';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { emptyGuardSettings } from '../../../../src/contracts/config/guard.ts';
 import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSmtpUrl, type SmtpServer } from '../../../../../src/adapters/email/smtp/url.ts';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildStringToSign } from '../../../../../src/adapters/queue/sns/verification.ts';
 import { SnsMessage } from '../../../../../src/contracts/alerts/sns.ts';

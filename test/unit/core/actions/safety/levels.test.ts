@@ -1,5 +1,5 @@
 // What an approver is told about a plan: Routine, Review or Danger, and whether one click approves it.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../../src/contracts/aws/evidence.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';

@@ -1,7 +1,7 @@
 // @module-tag slow
 // Calls every registered action with values generated from its schema. The properties do not use the rules' own code.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { isRevertAction } from '../../../../../src/contracts/changes/revert.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { SourcedCall } from '../../../../../src/contracts/remediation/plan.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import canonicalize from 'canonicalize';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Alert, type AlertSource, Severity } from '../../../../../src/contracts/alerts/alert.ts';
 import { TriageSettings } from '../../../../../src/contracts/config/settings.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Instant } from '../../../../../src/contracts/common/time.ts';
 import { parseLogTimestamp } from '../../../../../src/core/evidence/logs/timestamps.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createEvidenceRedactor } from '../../../../../src/core/platform/common/evidence-redactor.ts';
 import { maskJson, maskText } from '../../../../../src/core/platform/common/masking.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { redactStep } from '../../../../../src/core/platform/common/masking.ts';
 import { redactJson, redactText } from '../../../../../src/core/platform/common/redaction.ts';

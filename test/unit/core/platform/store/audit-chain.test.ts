@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
 import { type AuditEntry, type AuditEntryDraft, EventName } from '../../../../../src/contracts/incidents/audit-log.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Diagnosis } from '../../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../../../src/contracts/kubernetes/core.ts';
