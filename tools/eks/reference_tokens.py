@@ -24,7 +24,7 @@ CASES = [
 
 
 def token(region, cluster, at, session_token):
-    signed_at = datetime.datetime.fromisoformat(at.replace("Z", "+00:00")).replace(tzinfo=None)
+    signed_at = datetime.datetime.fromisoformat(at).replace(tzinfo=None)
     # Freeze the clock that the signer uses.
     botocore.auth.get_current_datetime = lambda remove_tzinfo=True: signed_at
     sts = botocore.session.Session().create_client(

@@ -3,6 +3,7 @@
 Usage: python start.py WORK_DIR JAVA DYNAMODB_JARS NODE
 Two parts are replaced: Lambda functions run as Node.js subprocesses, and DynamoDB Local comes from Maven.
 """
+
 import json
 import os
 import subprocess
@@ -27,15 +28,23 @@ os.environ.update(
 )
 
 # LocalStack reads its configuration when it is imported.
-from localstack.services.dynamodb import packages, server  # noqa: E402
-from localstack.services.lambda_.invocation import runtime_executor  # noqa: E402
-from localstack.services.lambda_.invocation.lambda_models import InvocationResult  # noqa: E402
+from localstack.services.dynamodb import packages, server
+from localstack.services.lambda_.invocation import runtime_executor
+from localstack.services.lambda_.invocation.lambda_models import InvocationResult
 
 packages.DynamoDBLocalPackageInstaller.install = lambda self, target=None: None
 packages.DynamoDBLocalPackageInstaller.get_java_env_vars = lambda self: {}
 server.DynamodbServer._create_shell_command = lambda self: [
-    java, "-Xmx256m", f"-Dsqlite4java.library.path={jars}", "-cp", f"{jars}/*",
-    "com.amazonaws.services.dynamodbv2.local.main.ServerRunner", "-port", str(self.port), "-inMemory", "-disableTelemetry",
+    java,
+    "-Xmx256m",
+    f"-Dsqlite4java.library.path={jars}",
+    "-cp",
+    f"{jars}/*",
+    "com.amazonaws.services.dynamodbv2.local.main.ServerRunner",
+    "-port",
+    str(self.port),
+    "-inMemory",
+    "-disableTelemetry",
 ]
 
 extraction = threading.Lock()
@@ -63,7 +72,13 @@ class SubprocessExecutor(runtime_executor.RuntimeExecutor):
         with open(f"{work}/{env['AWS_LAMBDA_FUNCTION_NAME']}.log", "a") as log:
             self.process = subprocess.Popen(
                 [node, Path(__file__).with_name("worker.ts"), str(write)],
-                cwd=root, env=env, stdin=subprocess.PIPE, stdout=log, stderr=log, pass_fds=[write], text=True,
+                cwd=root,
+                env=env,
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
+                pass_fds=[write],
+                text=True,
             )
         os.close(write)
         self.results = os.fdopen(read)
@@ -75,20 +90,33 @@ class SubprocessExecutor(runtime_executor.RuntimeExecutor):
         logs = "" if result["ok"] else f"ERROR\tInvoke Error\t{result['body']}"
         return InvocationResult(payload["invoke-id"], result["body"].encode(), not result["ok"], logs)
 
-    def stop(self): self.process.kill()
-    def get_address(self): return "127.0.0.1"
-    def get_endpoint_from_executor(self): return "127.0.0.1"
-    def get_runtime_endpoint(self): return "http://127.0.0.1:4566"
-    def get_logs(self): return ""
+    def stop(self):
+        self.process.kill()
+
+    def get_address(self):
+        return "127.0.0.1"
+
+    def get_endpoint_from_executor(self):
+        return "127.0.0.1"
+
+    def get_runtime_endpoint(self):
+        return "http://127.0.0.1:4566"
+
+    def get_logs(self):
+        return ""
+
     @classmethod
-    def prepare_version(cls, version): pass
+    def prepare_version(cls, version):
+        pass
+
     @classmethod
-    def cleanup_version(cls, version): pass
+    def cleanup_version(cls, version):
+        pass
 
 
 runtime_executor.get_runtime_executor = lambda: SubprocessExecutor
 
-from localstack.runtime.main import main  # noqa: E402
+from localstack.runtime.main import main
 
 sys.argv = sys.argv[:1]
 main()

@@ -3,6 +3,7 @@
 Downloads a SmolLM2 checkpoint from Hugging Face and converts it to GGUF. llama.cpp's own converter needs PyTorch and is
 not part of its conda package.
 """
+
 import json
 import sys
 from pathlib import Path
@@ -11,7 +12,9 @@ import gguf
 import numpy as np
 from huggingface_hub import snapshot_download
 
-source = Path(snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"]))
+source = Path(
+    snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"])
+)
 config = json.loads((source / "config.json").read_text())
 tokenizer = json.loads((source / "tokenizer.json").read_text(encoding="utf-8"))
 heads = {"q_proj": config["num_attention_heads"], "k_proj": config["num_key_value_heads"]}

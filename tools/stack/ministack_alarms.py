@@ -2,6 +2,7 @@
 
 Unpatched, MiniStack raises the Errors alarm of every function if one function fails.
 """
+
 import types
 
 from ministack.services import cloudwatch

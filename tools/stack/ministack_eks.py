@@ -4,6 +4,7 @@
 2. The resource type AWS::EKS::AccessEntry deploys.
 3. The token webhook authenticates as EKS does. Unpatched, it makes everyone an administrator while AUTH is off.
 """
+
 from ministack.services import eks
 from ministack.services.cloudformation.provisioners import _RESOURCE_HANDLERS as resource_handlers
 
@@ -48,7 +49,8 @@ def review_token(cluster, account, region, review, _webhook_secret):
     if not entry:
         return eks._token_review_response(review)
     return eks._token_review_response(
-        review, authenticated=True, username=session.principal_arn, groups=entry["kubernetesGroups"])
+        review, authenticated=True, username=session.principal_arn, groups=entry["kubernetesGroups"]
+    )
 
 
 eks._authenticate_token_review = review_token

@@ -6,6 +6,7 @@ appended to iam.jsonl, and denials are also logged. The evaluator is MiniStack's
 2. The escapes ${*}, ${?} and ${$} in patterns.
 3. The actions, resources and condition keys of some requests, from the AWS Service Authorization Reference.
 """
+
 import functools
 import hashlib
 import json
@@ -20,9 +21,9 @@ from ministack.services import ecs, lambda_svc, sts, tagging
 ACCOUNT = "000000000000"
 IS_ENFORCED = bool(os.environ.pop("MENDGATE_ENFORCE_IAM", None))
 logger = logging.getLogger("iam")
-results = open("iam.jsonl", "a", buffering=1)
+results = open("iam.jsonl", "a", buffering=1)  # noqa: SIM115 (open until the process exits)
 # One line for each invocation and each permission that a request needs, for the counts in docs/guides/aws-costs.md.
-requests = open("requests.log", "a", buffering=1)
+requests = open("requests.log", "a", buffering=1)  # noqa: SIM115 (open until the process exits)
 # The state machine ARN of each task token. Filled by ministack_strict.py.
 machines_by_token = {}
 
@@ -189,12 +190,23 @@ def check_request(method, path, headers, body, query):
         return []
     denied = []
     for action, resource, keys in list_permissions(service, region, method, path, headers, body, query):
-        context = iam.EvalContext(principal.arn, principal.type, ACCOUNT, action, resource, region, secure_transport=True,
-                                  service_context={name.lower(): value for name, value in keys.items()})
+        context = iam.EvalContext(
+            principal.arn,
+            principal.type,
+            ACCOUNT,
+            action,
+            resource,
+            region,
+            secure_transport=True,
+            service_context={name.lower(): value for name, value in keys.items()},
+        )
         allowed = iam.evaluate(context, principal.policies, *principal.limits).decision == "Allow"
         caller = principal.arn.rsplit("/", 1)[-1]
         requests.write(f"{caller} {action}\n")
-        record(json.dumps({"caller": caller, "action": action, "resource": resource, "keys": keys, "allowed": allowed}), allowed)
+        record(
+            json.dumps({"caller": caller, "action": action, "resource": resource, "keys": keys, "allowed": allowed}),
+            allowed,
+        )
         if not allowed:
             denied.append((service, action, principal.arn))
     return denied

@@ -4,6 +4,7 @@ Unpatched, MiniStack requires every word of a filter pattern, including the opti
 See the CloudWatch Logs User Guide, "Filter pattern syntax for metric filters, subscription filters, filter log events,
 and Live Tail".
 """
+
 import json
 import re
 
@@ -22,8 +23,11 @@ def compile_filter_pattern(pattern):
         terms[sign].append(re.compile(expression or re.escape(word or json.loads(phrase))).search)
     # Optional terms are ignored beside any others.
     optional = [] if terms[""] or terms["-"] else terms["?"]
-    return lambda line: (all(find(line) for find in terms[""]) and not any(find(line) for find in terms["-"])
-                         and (not optional or any(find(line) for find in optional)))
+    return lambda line: (
+        all(find(line) for find in terms[""])
+        and not any(find(line) for find in terms["-"])
+        and (not optional or any(find(line) for find in optional))
+    )
 
 
 cloudwatch_logs._compile_filter_pattern = compile_filter_pattern

@@ -9,6 +9,7 @@
    Unpatched, MiniStack returns a fixed text as a success.
 5. Every model that Converse serves is in the catalog, as an active one.
 """
+
 import json
 import os
 import time
@@ -28,7 +29,9 @@ JSON_HEADERS = {"Content-Type": "application/json"}
 # 1. resource types --------------------------------------------------------------------------------
 def create_collection(_logical_id, props, _stack):
     if aoss._find_by_name(props["Name"]) is None:
-        aoss._create_collection({"name": props["Name"], "type": props["Type"], "encryptionConfig": {"aWSOwnedKey": True}})
+        aoss._create_collection(
+            {"name": props["Name"], "type": props["Type"], "encryptionConfig": {"aWSOwnedKey": True}}
+        )
     found = aoss._find_by_name(props["Name"])
     return found["id"], {"Id": found["id"], "Arn": found["arn"], "CollectionEndpoint": found["collectionEndpoint"]}
 
@@ -47,11 +50,14 @@ for kind in ("CollectionGroup", "SecurityPolicy", "AccessPolicy"):
 # 2. collection hostnames --------------------------------------------------------------------------
 # A hostname that ends in an IP address is not a valid URL, and not every system resolves subdomains of localhost.
 aoss._MINISTACK_HOST = "localhost"
-lambda_runtime._NODEJS_WORKER_SCRIPT = """{
+lambda_runtime._NODEJS_WORKER_SCRIPT = (
+    """{
   const dns = require("dns"), { lookup } = dns;
   dns.lookup = (host, ...rest) => lookup(host.endsWith(".aoss.localhost") ? "127.0.0.1" : host, ...rest);
 }
-""" + lambda_runtime._NODEJS_WORKER_SCRIPT
+"""
+    + lambda_runtime._NODEJS_WORKER_SCRIPT
+)
 
 # 3. vector mappings -------------------------------------------------------------------------------
 proxy = aoss._proxy
@@ -63,7 +69,9 @@ def proxy_with_lucene(engine, method, target, headers, body):
         for field in mapping.get("properties", {}).values():
             if field.get("type") == "knn_vector":
                 if "engine" in field.setdefault("method", {"name": "hnsw"}):
-                    return aoss._aoss_error(400, "Field parameter 'engine' is not supported", "illegal_argument_exception")
+                    return aoss._aoss_error(
+                        400, "Field parameter 'engine' is not supported", "illegal_argument_exception"
+                    )
                 field["method"]["engine"] = "lucene"
         body = json.dumps(mapping).encode()
     return proxy(engine, method, target, headers, body)
@@ -86,7 +94,9 @@ def call_model(path, payload, to_bedrock):
             return status, {**headers, "x-amzn-errortype": name}, body
         status = error.code if isinstance(error, urllib.error.HTTPError) else 503
         names = {400: "ValidationException", 403: "AccessDeniedException", 429: "ThrottlingException"}
-        return bedrock._error(names.get(status, "ServiceUnavailableException"), str(error), status if status in names else 503)
+        return bedrock._error(
+            names.get(status, "ServiceUnavailableException"), str(error), status if status in names else 503
+        )
 
 
 def converse(model, _headers, body):
@@ -95,20 +105,39 @@ def converse(model, _headers, body):
         return invalid
     messages, system, config = request["messages"], request.get("system", []), request.get("inferenceConfig", {})
     tools, tool_choice = bedrock._openai_tools(request.get("toolConfig"))
-    payload = {"model": model, "messages": bedrock._openai_messages(messages, system), "tools": tools or None,
-               "tool_choice": tool_choice, "max_tokens": config.get("maxTokens"), "temperature": config.get("temperature")}
+    payload = {
+        "model": model,
+        "messages": bedrock._openai_messages(messages, system),
+        "tools": tools or None,
+        "tool_choice": tool_choice,
+        "max_tokens": config.get("maxTokens"),
+        "temperature": config.get("temperature"),
+    }
     if text_format := request.get("outputConfig", {}).get("textFormat"):
         schema = text_format["structure"]["jsonSchema"]
-        payload["response_format"] = {"type": "json_schema", "json_schema": {**schema, "schema": json.loads(schema["schema"])}}
+        payload["response_format"] = {
+            "type": "json_schema",
+            "json_schema": {**schema, "schema": json.loads(schema["schema"])},
+        }
 
     def to_bedrock(reply):
         choice, usage = reply["choices"][0], reply.get("usage", {})
         blocks, stop_reason = bedrock._converse_blocks_from_message(choice["message"])
         return bedrock._build_converse_response(
-            model, messages, system, started, "", usage.get("prompt_tokens"), usage.get("completion_tokens"), blocks,
-            "max_tokens" if choice["finish_reason"] == "length" else stop_reason)
+            model,
+            messages,
+            system,
+            started,
+            "",
+            usage.get("prompt_tokens"),
+            usage.get("completion_tokens"),
+            blocks,
+            "max_tokens" if choice["finish_reason"] == "length" else stop_reason,
+        )
 
-    return call_model("/chat/completions", {key: value for key, value in payload.items() if value is not None}, to_bedrock)
+    return call_model(
+        "/chat/completions", {key: value for key, value in payload.items() if value is not None}, to_bedrock
+    )
 
 
 invoke_model = bedrock._invoke_model

@@ -1,20 +1,23 @@
 """Start the MiniStack of tools/stack, with the metrics and failures that AWS has and MiniStack lacks. See README.md."""
+
 import json
 import math
 import os
 import sys
 import threading
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "stack"))
-import ministack_strict as strict  # noqa: E402
-import ministack_iam as iam  # noqa: E402
-from ministack import app  # noqa: E402
-from ministack.services import apigateway, cloudwatch, dynamodb, lambda_svc, sqs  # noqa: E402
-from ministack.services import cloudformation  # noqa: E402
-from ministack.services.cloudformation import handlers, provisioners, stacks  # noqa: E402
+# It must be imported first, because it checks the version and patches MiniStack.
+import ministack_strict as strict
+
+# isort: split
+import ministack_iam as iam
+from ministack import app
+from ministack.services import apigateway, cloudformation, cloudwatch, dynamodb, lambda_svc, sqs
+from ministack.services.cloudformation import handlers, provisioners, stacks
 
 NEEDED_MB, BURST_SECONDS, HISTORY_MINUTES = 310, 30, 180
 JSON = {"Content-Type": "application/x-amz-json-1.0"}
@@ -41,11 +44,18 @@ cloudwatch._evaluate_all_alarms = cloudwatch._evaluate_alarm = lambda_svc._emit_
 cloudwatch._evict_old_metrics = lambda: None
 lambda_svc._probe_peak_memory_mb = lambda func: min(NEEDED_MB, func["config"]["MemorySize"])
 # A reservation also applies to published versions.
-wrap(lambda_svc, "_reserved_concurrency")(lambda read, _, config: read(lambda_svc._functions[config["FunctionName"]], config))
+wrap(lambda_svc, "_reserved_concurrency")(
+    lambda read, _, config: read(lambda_svc._functions[config["FunctionName"]], config)
+)
 # Lambda keeps a process whose handler throws. MiniStack would start a new one for every error.
-strict.rt._NODEJS_WORKER_SCRIPT = strict.rt._NODEJS_WORKER_SCRIPT.replace(strict.NEW, strict.NEW.replace('"error"', '"ok"', 1))
+strict.rt._NODEJS_WORKER_SCRIPT = strict.rt._NODEJS_WORKER_SCRIPT.replace(
+    strict.NEW, strict.NEW.replace('"error"', '"ok"', 1)
+)
 wrap(strict, "worker_invoke")(
-    lambda invoke, *args, **options: {**result, "status": "error"} if "errorType" in (result := invoke(*args, **options)) else result)
+    lambda invoke, *args, **options: (
+        {**result, "status": "error"} if "errorType" in (result := invoke(*args, **options)) else result
+    )
+)
 # An update lets running invocations finish.
 wrap(strict.rt, "kill_workers")(lambda kill, workers: threading.Timer(30, kill, [workers]).start())
 
@@ -57,11 +67,15 @@ def run_handler(run, func, event, request_id):
         return {"error": True, "body": {"errorType": "Runtime.OutOfMemory"}, "log": log}
     result = run(func, event, request_id)
     if result.get("error") and not result.get("throttle"):
-        error, now = result["body"], datetime.now(timezone.utc).isoformat(timespec="milliseconds")[:-6]
+        error, now = result["body"], datetime.now(UTC).isoformat(timespec="milliseconds")[:-6]
         if error["errorType"] == "Sandbox.Timedout":
             result["log"] = f"{now}Z {request_id} {error['errorMessage']}"
         elif error["errorMessage"].startswith("Worker init failed: "):
-            kind = "Runtime.ImportModuleError" if "Cannot find module" in error["errorMessage"] else "Runtime.HandlerNotFound"
+            kind = (
+                "Runtime.ImportModuleError"
+                if "Cannot find module" in error["errorMessage"]
+                else "Runtime.HandlerNotFound"
+            )
             error = {"errorType": kind, "errorMessage": error["errorMessage"].split(": ", 1)[1].split("\n")[0]}
             result["log"] = f"{now}Z\tundefined\tERROR\tUncaught Exception \t{json.dumps(error, separators=(',', ':'))}"
         else:
@@ -73,12 +87,22 @@ def run_handler(run, func, event, request_id):
 @wrap(lambda_svc, "_execute_function")
 def count_invocation(execute, func, event):
     name, version, start = func["config"]["FunctionName"], func["config"]["Version"], time.time()
-    aliases = [alias for alias, value in lambda_svc._functions[name]["aliases"].items() if value["FunctionVersion"] == version]
+    aliases = [
+        alias for alias, value in lambda_svc._functions[name]["aliases"].items() if value["FunctionVersion"] == version
+    ]
     running = lambda_svc._inflight.get(lambda_svc._inflight_key(func["config"]), 0) + 1
     result = execute(func, event)
-    values = {"Throttles": 1} if result.get("throttle") else {
-        "Throttles": 0, "Invocations": 1, "Errors": int(bool(result.get("error"))),
-        "Duration": (time.time() - start) * 1000, "ConcurrentExecutions": running}
+    values = (
+        {"Throttles": 1}
+        if result.get("throttle")
+        else {
+            "Throttles": 0,
+            "Invocations": 1,
+            "Errors": int(bool(result.get("error"))),
+            "Duration": (time.time() - start) * 1000,
+            "ConcurrentExecutions": running,
+        }
+    )
     resource = {"Resource": ":".join([name, *aliases])}
     for dimensions in [{}, resource, *([{**resource, "ExecutedVersion": version}] if aliases else [])]:
         publish("Lambda", {"FunctionName": name, **dimensions}, values)
@@ -91,8 +115,11 @@ async def count_request(invoke, integration, api, *args, **options):
     response = await invoke(integration, api, *args, **options)
     latency = (time.time() - start) * 1000
     # API Gateway reports a throttled function as a server error. MiniStack answers 429.
-    publish("ApiGateway", {"ApiId": api},
-            {"Count": 1, "4xx": 0, "5xx": int(response[0] >= 429), "Latency": latency, "IntegrationLatency": latency})
+    publish(
+        "ApiGateway",
+        {"ApiId": api},
+        {"Count": 1, "4xx": 0, "5xx": int(response[0] >= 429), "Latency": latency, "IntegrationLatency": latency},
+    )
     return response
 
 
@@ -117,7 +144,9 @@ def count_received(select, records, mapping):
     return kept
 
 
-wrap(sqs, "_delete_messages_for_esm")(lambda delete, url, handles: count_messages(url, "Deleted", len(handles)) or delete(url, handles))
+wrap(sqs, "_delete_messages_for_esm")(
+    lambda delete, url, handles: count_messages(url, "Deleted", len(handles)) or delete(url, handles)
+)
 
 
 def sample_queues():
@@ -126,12 +155,19 @@ def sample_queues():
             now, messages = time.time(), list(queue["messages"])
             visible = [message for message in messages if message["visible_at"] <= now]
             taken = [message for message in messages if message["visible_at"] > now and message["receive_count"]]
-            publish("SQS", {"QueueName": url.rsplit("/", 1)[-1]}, {
-                "ApproximateNumberOfMessagesVisible": len(visible),
-                "ApproximateNumberOfMessagesNotVisible": len(taken),
-                "ApproximateNumberOfMessagesDelayed": len(messages) - len(visible) - len(taken),
-                "ApproximateAgeOfOldestMessage": max((int(now - message["sent_at"]) for message in visible + taken), default=0),
-                **{f"NumberOfMessages{verb}": 0 for verb in ("Sent", "Received", "Deleted")}})
+            publish(
+                "SQS",
+                {"QueueName": url.rsplit("/", 1)[-1]},
+                {
+                    "ApproximateNumberOfMessagesVisible": len(visible),
+                    "ApproximateNumberOfMessagesNotVisible": len(taken),
+                    "ApproximateNumberOfMessagesDelayed": len(messages) - len(visible) - len(taken),
+                    "ApproximateAgeOfOldestMessage": max(
+                        (int(now - message["sent_at"]) for message in visible + taken), default=0
+                    ),
+                    **{f"NumberOfMessages{verb}": 0 for verb in ("Sent", "Received", "Deleted")},
+                },
+            )
 
 
 unused_capacity = {}
@@ -147,17 +183,27 @@ async def limit_writes(handle, method, path, headers, body, query):
         units = min(capacity * BURST_SECONDS, units + (now - at) * capacity)
         used = math.ceil(len(body) / 1024) if units > 0 else 0
         unused_capacity[name] = (units - used, now)
-        publish("DynamoDB", {"TableName": name}, {"ConsumedWriteCapacityUnits": used} if used else {"WriteThrottleEvents": 1})
+        publish(
+            "DynamoDB",
+            {"TableName": name},
+            {"ConsumedWriteCapacityUnits": used} if used else {"WriteThrottleEvents": 1},
+        )
         if not used:
-            return refuse("ProvisionedThroughputExceededException", "The level of configured provisioned throughput for the table was exceeded.")
+            return refuse(
+                "ProvisionedThroughputExceededException",
+                "The level of configured provisioned throughput for the table was exceeded.",
+            )
     return await handle(method, path, headers, body, query)
 
 
 def describe_stack_resources(params):
     """Adds the search by physical ID."""
     wanted = handlers._p(params, "PhysicalResourceId")
-    names = [stack["StackName"] for stack in cloudformation._stacks.values()
-             if any(item.get("PhysicalResourceId") == wanted for item in stack.get("_resources", {}).values())]
+    names = [
+        stack["StackName"]
+        for stack in cloudformation._stacks.values()
+        if any(item.get("PhysicalResourceId") == wanted for item in stack.get("_resources", {}).values())
+    ]
     return handlers._describe_stack_resources({**params, "StackName": names} if wanted and names else params)
 
 
@@ -171,15 +217,19 @@ def note_unchanged(update, kind, physical_id, before, after, *args, **options):
 
 
 # CloudFormation has no event for a resource that an update leaves alone.
-wrap(stacks, "_add_event")(lambda add, *args, **options: options.get("physical_id") in unchanged or add(*args, **options))
+wrap(stacks, "_add_event")(
+    lambda add, *args, **options: options.get("physical_id") in unchanged or add(*args, **options)
+)
 
 
 def with_concurrency(provision, position):
     """MiniStack's CloudFormation ignores a function's reserved concurrency. `position` is that of the new properties."""
+
     def run(*args, **options):
         result = provision(*args, **options)
         lambda_svc._functions[result[0]]["concurrency"] = args[position].get("ReservedConcurrentExecutions")
         return result
+
     return run
 
 
@@ -228,8 +278,11 @@ async def authorize(method, path, headers, body, query, request_id):
         return await iam.handle_shortcuts(method, path, headers, body, query, request_id)
     caller, action, resource = (denials[0][key] for key in ("caller", "action", "resource"))
     role = lambda_svc._functions[caller]["config"]["Role"].rsplit("/", 1)[-1]
-    return refuse("AccessDeniedException", f"User: arn:aws:sts::{iam.ACCOUNT}:assumed-role/{role}/{caller} is not authorized to perform: "
-                  f"{action} on resource: {resource} because no identity-based policy allows the {action} action")
+    return refuse(
+        "AccessDeniedException",
+        f"User: arn:aws:sts::{iam.ACCOUNT}:assumed-role/{role}/{caller} is not authorized to perform: "
+        f"{action} on resource: {resource} because no identity-based policy allows the {action} action",
+    )
 
 
 app._handle_post_body_shortcuts = authorize
