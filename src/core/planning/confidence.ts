@@ -1,7 +1,7 @@
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { memoryLimitExceeded } from '../diagnosis/causes/container/memory-limit-exceeded.ts';
 
-/** The probability that a fix with values from a source works, if the diagnosis is right. See docs/accuracy.md. */
+/** The probability that a fix with values from a source works, if the diagnosis is right. */
 export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   history: 0.95,
   earlier: 0.95,

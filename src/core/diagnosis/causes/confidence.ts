@@ -7,8 +7,6 @@ import type { Grade } from '../../evidence/finding.ts';
 /**
  * How often a finding of each grade is right. On unfamiliar clusters, the strongest findings were right 66 to 88 % of the
  * time. The confidence of a plan is a share of this number, so raising one can let a plan run without approval.
- *
- * @see docs/accuracy.md
  */
 export const confidences: Readonly<Record<Grade, number>> = {
   confirmed: 0.85,
