@@ -4,9 +4,10 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Aws, CfnRule, FileSystem, Fn, type Stack } from 'aws-cdk-lib';
-import { Architecture } from 'aws-cdk-lib/aws-lambda';
+import { Architecture, Runtime, RuntimeFamily } from 'aws-cdk-lib/aws-lambda';
 import { type DeployContext, localStackAccount } from './context.ts';
 import type { FunctionsProps } from './lambda/functions.ts';
+import { localStackNodeVersion } from './lambda/node-version.ts';
 import { assetPaths, defaultConfigMountPath } from './paths.ts';
 import { webSocketStageName } from './web/event-stream-api.ts';
 import type { Site } from './web/site.ts';
@@ -30,7 +31,10 @@ export const importSite = (stack: Stack, { siteUrl, callbackUrl }: Profile): Sit
   }),
 });
 
-/** Puts the default configuration in the functions' own package, and directs them to the stand-in services. */
+/**
+ * Gives the functions a runtime that LocalStack knows, puts the default configuration in their own package, and directs
+ * them to the stand-in services.
+ */
 export function adaptFunctions(props: FunctionsProps, { callbackUrl, architecture }: Profile): FunctionsProps {
   const folder = FileSystem.mkdtemp('mendgate-functions-');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -41,6 +45,7 @@ export function adaptFunctions(props: FunctionsProps, { callbackUrl, architectur
   return {
     ...props,
     code: { ...props.code, folder },
+    runtime: new Runtime(`nodejs${localStackNodeVersion}.x`, RuntimeFamily.NODEJS),
     architecture: architecture === 'arm64' ? Architecture.ARM_64 : Architecture.X86_64,
     environment: {
       ...props.environment,

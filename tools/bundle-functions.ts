@@ -4,6 +4,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writ
 import { basename, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type BuildOptions, build, type Metafile } from 'esbuild';
+import { localStackNodeVersion } from '../lib/lambda/node-version.ts';
 import { assetPaths } from '../lib/paths.ts';
 import { hashSources, recordName, targets } from './build-record.js';
 import { sharedBundleOptions } from './bundler.ts';
@@ -24,6 +25,7 @@ const copiedPackages = [
 /** esbuild options for Lambda function code. */
 export const functionBundleOptions = {
   ...sharedBundleOptions,
+  target: `node${localStackNodeVersion}`,
   // The AWS SDK is bundled so that production runs the tested version.
   external: copiedPackages,
   outExtension: { '.js': '.mjs' },
@@ -69,6 +71,7 @@ function listDirectoryIfExists(folder: string): string[] {
 export const functionSources = [
   ...targets.bundle.sources,
   'functions',
+  'lib/lambda/node-version.ts',
   'node_modules/.package-lock.json',
   'tools/bundle-functions.ts',
   'tsconfig.base.json',

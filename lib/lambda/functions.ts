@@ -29,6 +29,9 @@ import { acknowledgeWildcards, type ResourceArns, resolveArns, toPolicyStatement
 import { assetPaths } from '../paths.ts';
 import { type FunctionId, functionIds, functionSpecs, getFunctionPorts } from './function-specs.ts';
 
+/** The runtime of every function on AWS. */
+export const functionRuntime = Runtime.NODEJS_26_X;
+
 /** The bundle directory and the IDs of the functions built into it. */
 export interface FunctionCode {
   readonly folder: string;
@@ -47,6 +50,8 @@ export interface FunctionsProps {
   rendererLayers: ILayerVersion[];
   /** Default: Arm, but x86-64 for `renderer`, because its programs are built for that. */
   architecture?: Architecture;
+  /** Default: {@link functionRuntime}. */
+  runtime?: Runtime;
   reservedConcurrency: Partial<Record<FunctionId, number>>;
   /** In MB. */
   memory: Partial<Record<FunctionId, number>>;
@@ -166,7 +171,7 @@ export class Functions extends Construct {
     return new Lambda(scope, 'Function', {
       functionName,
       description: `Mendgate: ${name}`,
-      runtime: Runtime.NODEJS_24_X,
+      runtime: props.runtime ?? functionRuntime,
       architecture: props.architecture ?? (name === 'renderer' ? Architecture.X86_64 : Architecture.ARM_64),
       code,
       handler: `${name}.handler`,
@@ -196,7 +201,7 @@ export class DefaultConfigLayer extends Construct {
     this.layer = new LayerVersion(this, 'Layer', {
       code: Code.fromAsset(assetPaths.layers),
       compatibleArchitectures: [Architecture.ARM_64],
-      compatibleRuntimes: [Runtime.NODEJS_24_X],
+      compatibleRuntimes: [functionRuntime],
       description: 'Policy, guardrails, triage, diagnosis, recovery and workflow settings',
     });
   }

@@ -14,7 +14,7 @@ import {
 } from 'aws-cdk-lib/aws-cloudfront';
 import { S3BucketOrigin } from 'aws-cdk-lib/aws-cloudfront-origins';
 import { PolicyDocument, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
-import { Architecture, Code, Function as Lambda, Runtime } from 'aws-cdk-lib/aws-lambda';
+import { Architecture, Code, Function as Lambda } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { BlockPublicAccess, Bucket, BucketEncryption, type IBucket, ObjectOwnership } from 'aws-cdk-lib/aws-s3';
 import { Construct } from 'constructs';
@@ -24,6 +24,7 @@ import {
   consolePathPatterns,
 } from '../../src/contracts/deployment/console.ts';
 import { formatNagArn } from '../iam/policy-statements.ts';
+import { functionRuntime } from '../lambda/functions.ts';
 
 /**
  * Hosts the web console: a private bucket, a custom resource that uploads the files on each deployment, and a
@@ -105,7 +106,7 @@ export class ConsoleSite extends Construct {
     const lambda = new Lambda(this, 'Function', {
       functionName,
       description: 'Mendgate: console-uploader',
-      runtime: Runtime.NODEJS_24_X,
+      runtime: functionRuntime,
       architecture: Architecture.ARM_64,
       code: Code.fromAsset(folder),
       handler: 'console-uploader.handler',

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheHome, ensureCondaEnvironment, runInstaller } from '../conda.ts';
+import { ensureFunctionNode } from './function-node.ts';
 
 const requirements = join(import.meta.dirname, 'requirements.txt');
 const pom = join(import.meta.dirname, 'pom.xml');
@@ -11,7 +12,7 @@ const pom = join(import.meta.dirname, 'pom.xml');
  *
  * @throws Error with the output of the command that failed.
  */
-export function ensureLocalStack(): { python: string; java: string; jars: string } {
+export function ensureLocalStack(): { python: string; java: string; jars: string; node: string } {
   const versions = hash('sha256', `${readFileSync(requirements)}${readFileSync(pom)}`).slice(0, 16);
   const prefix = join(cacheHome, 'mendgate-localstack', versions);
   const python = join(prefix, 'bin', 'python');
@@ -22,7 +23,7 @@ export function ensureLocalStack(): { python: string; java: string; jars: string
     runInstaller(python, ['-m', 'pip', 'install', ...pipFlags, '-r', requirements]);
     runInstaller('mvn', ['-q', '-B', '-f', pom, 'dependency:copy-dependencies', `-DoutputDirectory=${jars}`]);
   });
-  return { python, java: join(prefix, 'lib', 'jvm', 'bin', 'java'), jars };
+  return { python, java: join(prefix, 'lib', 'jvm', 'bin', 'java'), jars, node: ensureFunctionNode() };
 }
 
 if (import.meta.main) ensureLocalStack();

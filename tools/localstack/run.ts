@@ -24,9 +24,9 @@ async function run([program = '', ...args]: string[], env: NodeJS.ProcessEnv = {
 }
 
 async function startLocalStack(dir: string): Promise<void> {
-  const { python, java, jars } = ensureLocalStack();
+  const { python, java, jars, node } = ensureLocalStack();
   const log = openSync(join(dir, 'localstack.log'), 'a');
-  const start = [python, join(import.meta.dirname, 'start.py'), dir, java, jars, process.execPath];
+  const start = [python, join(import.meta.dirname, 'start.py'), dir, java, jars, node];
   // The shell waits for a line, which is sent when the network is ready.
   const server = spawn('unshare', ['--net', 'sh', '-c', 'read -r _ && exec "$@"', 'sh', ...start], {
     cwd: dir,

@@ -37,7 +37,7 @@ describe('the LocalStack profile', () => {
   test('has the same functions, except for their packaging and the addresses of the stand-ins', () => {
     const [profile, real] = synthesizeBoth().map((template) =>
       listFunctions(template).map(([id, { Properties }]) => {
-        const { Architectures, Code, Layers, Environment, ...settings } = Properties;
+        const { Architectures, Code, Layers, Environment, Runtime, ...settings } = Properties;
         const { DEFAULT_CONFIG, CLUSTERS_FILE, SITE_URL, WEBSOCKET_ENDPOINT, ...rest } = Environment.Variables;
         return [id, settings, Object.entries(rest).filter(([name]) => !name.startsWith('AWS_ENDPOINT_URL_'))];
       }),
@@ -56,7 +56,7 @@ describe('the LocalStack profile', () => {
     expect([...listTypes(profile)].filter((type) => lacking.test(type))).toEqual([]);
   });
 
-  test('needs no file or architecture that a container lacks', () => {
+  test('needs no file, architecture or runtime that a container lacks', () => {
     const { template, outdir } = synthesizeProfile();
     for (const [, { Properties }] of listFunctions(template)) {
       const asset = `asset.${Properties.Code.S3Key.replace('.zip', '')}`;
@@ -65,6 +65,7 @@ describe('the LocalStack profile', () => {
       );
       expect(existsSync(join(outdir, asset, Properties.Environment.Variables.CLUSTERS_FILE ?? ''))).toBe(true);
       expect(Properties.Architectures).toEqual(['x86_64']);
+      expect(Properties.Runtime).toBe('nodejs24.x');
     }
   });
 

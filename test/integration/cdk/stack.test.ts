@@ -126,7 +126,7 @@ describe('functions', () => {
   test.each(functionIds)('%s has the shared bundle, its own handler and the variables it needs', (id) => {
     const [, { Properties }] = getFunction(id);
     const Architectures = [id === 'renderer' ? 'x86_64' : 'arm64'];
-    expect(Properties).toMatchObject({ Handler: `${id}.handler`, Runtime: 'nodejs24.x', Architectures });
+    expect(Properties).toMatchObject({ Handler: `${id}.handler`, Runtime: 'nodejs26.x', Architectures });
     expect(Properties.Code).toEqual(getFunction('sweeper')[1].Properties.Code);
     const ports = getFunctionPorts(id);
     const portVariables = (Object.entries(environmentByPort) as [PortName, readonly string[]][]).flatMap(

@@ -129,7 +129,7 @@ export const differences: readonly EmulatorDifference[] = [
     id: 'processor',
     feature: 'Lambda execution environment',
     ministack: 'host CPU and Node version, with no memory limit',
-    aws: 'arm64, nodejs24.x, memory as configured',
+    aws: 'arm64, nodejs26.x, memory as configured',
     workaround: 'the bundles contain no native code',
     untestedReason: 'inherent in running functions as local processes',
   },
