@@ -17,8 +17,7 @@ updates:
       compatible:
         update-types: [minor, patch]
     ignore:
-      # An update needs new hashes. See docs/contributing/dependencies.md.
-      - dependency-name: node
+      # The types describe the oldest version that `engines` allows.
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
 

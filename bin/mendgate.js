@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import './require-node.js';
+import './require-node.cjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -21,8 +21,13 @@ async function prepareCheckout() {
 
 async function launch() {
   if (existsSync(join(root, 'src'))) await prepareCheckout();
+  const bundle = join(root, 'dist', 'mendgate.js');
+  if (!existsSync(bundle))
+    throw new Error(
+      `${root} was installed but not built. Remove it, and install it again with --ignore-scripts=false.`,
+    );
   process.env.MENDGATE_ROOT = root;
-  await import(pathToFileURL(join(root, 'dist', 'mendgate.js')).href);
+  await import(pathToFileURL(bundle).href);
 }
 
 launch().catch((error) => {

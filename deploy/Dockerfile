@@ -1,16 +1,16 @@
 # From the repository root: docker build -f deploy/Dockerfile -t mendgate .
 # Alpine does not work, because sqlite-vec needs glibc.
-FROM docker.io/library/node:24-trixie-slim AS build
+FROM docker.io/library/node:26-trixie-slim AS build
 WORKDIR /source
 COPY .npmrc package.json package-lock.json ./
 COPY tools/dynoxide tools/dynoxide
-COPY tools/verify-node.js tools/
-RUN npm ci
+# The `prepare` script is not copied yet, and no dependency needs its install script.
+RUN npm ci --ignore-scripts
 COPY . .
 RUN npm run package -- /opt/mendgate --no-cdk \
  && node tools/package-renderers.ts /opt/renderers
 
-FROM docker.io/library/node:24-trixie-slim
+FROM docker.io/library/node:26-trixie-slim
 COPY --from=build /opt/renderers /usr/local
 COPY --from=build /opt/mendgate /opt/mendgate
 RUN ln -s /opt/mendgate/bin/mendgate.js /usr/local/bin/mendgate \

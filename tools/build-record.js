@@ -1,4 +1,5 @@
-// Tells whether dist/ is up to date. Plain JavaScript, because the launcher imports it on the system's Node.js.
+// Tells whether dist/ is up to date.
+// It is plain JavaScript, because loading Node.js's type stripper would slow down every command in a clone.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type BuildOptions, build } from 'esbuild';
+import manifest from '../package.json' with { type: 'json' };
 import { isBuilt, targets } from './build-record.js';
 import { sharedBundleOptions } from './bundler.ts';
 import { describeThirdParties } from './third-party.ts';
@@ -23,8 +24,8 @@ export const bundleOptions = {
     'onnx-worker': 'src/adapters/embeddings/onnx/worker.ts',
     'parser-worker': 'src/runtime/parser/worker.ts',
   },
-  // These load binaries from their own package directories. They are all that the published package installs.
-  external: ['dockerode', 'libpg-query', 'playwright-core', 'sqlite-vec', 'ssh2'],
+  // These load binaries from their own package directories. They are all that the package installs.
+  external: Object.keys(manifest.dependencies),
   outdir: dist,
   minify: true,
   // Keeps stack traces readable.

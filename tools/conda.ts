@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { withFileLock } from './file-lock.js';
+import { withFileLock } from './file-lock.ts';
 
 /** The user's cache directory. */
 export const cacheHome = process.env.XDG_CACHE_HOME || join(homedir(), '.cache');

@@ -1,11 +1,14 @@
 // Usage: node tools/install.js
-// Runs `npm ci` unless the locked packages are installed. Plain JavaScript, because it runs on the system's Node.js.
+// Runs `npm ci` unless the locked packages are installed.
+// It is plain JavaScript, so that an older Node.js reaches the version check.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import '../bin/require-node.js';
-import { withFileLock } from './file-lock.js';
+import '../bin/require-node.cjs';
+
+// A static import of TypeScript would fail on an older Node.js before the check runs.
+const { withFileLock } = await import('./file-lock.ts');
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -27,7 +30,8 @@ function isInstalled() {
 function install() {
   console.error('mendgate: installing the locked dependencies (npm ci)');
   // The build needs development dependencies even when NODE_ENV is production.
-  return spawnSync('npm', ['ci', '--include=dev', '--loglevel=error'], { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
+  const args = ['ci', '--include=dev', '--loglevel=error'];
+  return spawnSync('npm', args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
 }
 
 // `npm start` and `npm test` may run at once in a fresh clone.

@@ -5,22 +5,23 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, existsSync, globSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { minimumNodeMajor } from '../bin/require-node.js';
 import manifest from '../package.json' with { type: 'json' };
-import { buildOutdated, bundleOptions } from './build.ts';
+import { buildOutdated } from './build.ts';
 import { readBuildRecord, targets } from './build-record.js';
-import { peerPackages } from './bundler.ts';
 
 const root = dirname(import.meta.dirname);
 
-/** Writes the files of the published package. Its manifest lists only the dependencies that are not bundled. */
+/** Writes the files of the published package. Its manifest leaves out what only a clone needs. */
 export async function writePackage(directory: string, { hasConstruct = true } = {}): Promise<void> {
   await buildOutdated();
   // dist/ also keeps the files of earlier builds.
   const built = Object.values(targets).flatMap((target) =>
     readBuildRecord(target).files.map((name) => relative(root, join(target.folder, name))),
   );
-  const sources = globSync(manifest.files, { cwd: root }).filter((path) => !/^(dist|\.stack)\b/.test(path));
+  const sources = globSync(
+    manifest.files.filter((pattern) => !/^!?(dist|\.stack)\b/.test(pattern)),
+    { cwd: root },
+  );
   for (const path of [...sources, ...built]) cpSync(join(root, path), join(directory, path), { recursive: true });
   // It is imported lazily, because the image is built without lib/.
   if (hasConstruct) await (await import('./construct/package.ts')).writeConstruct(directory);
@@ -33,11 +34,6 @@ export async function writePackage(directory: string, { hasConstruct = true } = 
   const published = {
     ...Object.fromEntries(Object.entries(manifest).filter(([key]) => !checkoutKeys.includes(key))),
     ...(!hasConstruct && serverEntryPoints),
-    engines: { node: `>=${minimumNodeMajor}` },
-    dependencies: Object.fromEntries(bundleOptions.external.map((name) => [name, manifest.dependencies[name]])),
-    // Only users of the construct install these.
-    peerDependencies: Object.fromEntries(peerPackages.map((name) => [name, `^${manifest.devDependencies[name]}`])),
-    peerDependenciesMeta: Object.fromEntries(peerPackages.map((name) => [name, { optional: true }])),
   };
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
 }

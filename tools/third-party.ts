@@ -17,7 +17,7 @@ const readText = (...path: string[]): string => readFileSync(join(root, ...path)
  * Builds the license notices and the CycloneDX SBOM of a bundle, by file name.
  *
  * @param inputs - The paths of everything that was bundled or copied, relative to the checkout.
- * @throws Error if a package declares no license, or is a development dependency, which audits leave out.
+ * @throws Error if a package declares no license.
  */
 export function describeThirdParties(inputs: readonly string[]) {
   const packages = listPackages(inputs);
@@ -37,9 +37,6 @@ export function describeThirdParties(inputs: readonly string[]) {
 }
 
 function listPackages(inputs: readonly string[]): ShippedPackage[] {
-  const locked: Record<string, { dev?: boolean; devOptional?: boolean }> = JSON.parse(
-    readText('package-lock.json'),
-  ).packages;
   // Generated modules have a prefix with a colon.
   const folders = new Set(inputs.flatMap((path) => /^[^:]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
   const packages = new Map<string, ShippedPackage>();
@@ -47,9 +44,6 @@ function listPackages(inputs: readonly string[]): ShippedPackage[] {
     // Old packages have a list, `licenses`.
     const { name, version, licenses, license = licenses?.[0]?.type } = JSON.parse(readText(folder, 'package.json'));
     if (license === undefined) throw new Error(`${folder} declares no license and cannot be bundled`);
-    // The lock file decides, because a package that only tests import can still ship as part of another one.
-    if (locked[folder]?.dev || locked[folder]?.devOptional)
-      throw new Error(`${name} ships, but is a development dependency. List it in "dependencies" and run npm install.`);
     packages.set(`${name}@${version}`, { folder, name, version, license });
   }
   return [...packages.values()];

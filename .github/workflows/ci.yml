@@ -54,23 +54,26 @@ jobs:
     timeout-minutes: ${{ matrix.stage == 'ministack' && 120 || 60 }}
     # .ci/run installs Debian packages as root.
     container:
-      image: node:24-trixie
+      image: node:26-trixie
       # LocalStack runs in its own network namespace, which an unprivileged container cannot create.
       options: --privileged --init --shm-size=1g
     env:
       STAGE: ${{ matrix.stage }}
+      PYTHON: /opt/python/bin/python3
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
-      - run: apt-get update && apt-get install -y --no-install-recommends maven python3-venv
+      # Debian has an older Python.
+      - run: micromamba create --yes --prefix /opt/python --channel conda-forge python=3.15
+      - run: apt-get update && apt-get install -y --no-install-recommends openjdk-25-jre-headless maven
       # The servers of all nightly stages together could evict these caches, which every change needs.
       - if: endsWith(matrix.stage, ':smoke')
         uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
@@ -100,6 +103,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 26
+          package-manager-cache: false
       - run: .ci/run "$STAGE"
 
   # These jobs use no container, so they run as a user who is not root.
@@ -110,8 +117,8 @@ jobs:
       matrix:
         include:
           # This is the oldest version that `engines` in package.json allows.
-          - { runner: ubuntu-24.04, node: 20 }
-          - { runner: macos-15, node: 24 }
+          - { runner: ubuntu-24.04, node: 26 }
+          - { runner: macos-15, node: 26 }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     steps:
@@ -135,7 +142,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm test -- --coverage | tee "$RUNNER_TEMP/tests.log"
         env:
@@ -176,7 +183,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       # Go verifies the download against its checksum database. actionlint uses the runner's ShellCheck.
       - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12

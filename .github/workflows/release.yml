@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - name: Check the tag
         if: github.event_name == 'push'
@@ -36,8 +36,9 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
             exit 1
           fi
-      - name: Audit the dependencies that ship
-        run: npm audit --omit=dev --audit-level=moderate
+      # The bundled libraries are development dependencies, so --omit=dev would skip most of what ships.
+      - name: Audit the dependencies
+        run: npm audit --audit-level=moderate
       - run: npm ci
       - name: Point the links to the documentation at the site
         run: |
@@ -85,7 +86,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm pkg set homepage="$SITE_URL"
       - run: docker build -f deploy/Dockerfile -t "mendgate:$ARCH" .
@@ -122,7 +123,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:

@@ -1,170 +1,52 @@
 // @module-tag slow
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { transform } from 'esbuild';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { findNode, isSupportedNode } from '../../bin/node24.js';
+import { expect, test } from 'vitest';
+import { createTempDir, repoPath } from '../support/process/run-cli.ts';
 
-const root = join(import.meta.dirname, '..', '..');
-
-/** An installed package with a stub bundle that echoes its input. It has no sources, so nothing is built. */
-const packageDir = mkdtempSync(join(tmpdir(), 'mendgate-launcher-'));
-const launcher = join(packageDir, 'bin', 'mendgate.js');
-const bundle = `
-  import { writeFileSync } from 'node:fs';
-  const args = process.argv.slice(2);
-  if (args[0] === 'exit') process.exitCode = Number(args[1]);
-  else if (args[0] === 'throw') throw new Error('broken on purpose');
-  else if (args[0] === 'wait') {
-    const alive = setInterval(() => {}, 1000);
-    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => { clearInterval(alive); writeFileSync(args[1], signal); process.exitCode = 7; });
-    console.log('ready ' + process.pid);
-  } else console.log(JSON.stringify({ args, root: process.env.MENDGATE_ROOT, version: process.version }));
-`;
-
-/** Fakes an old `process.version`. Child processes are unaffected. */
-const oldNode = ['--import', `data:text/javascript,Object.defineProperty(process,'version',{value:'v20.19.0'});`];
-
-beforeAll(() => {
-  for (const folder of ['bin', 'dist']) mkdirSync(join(packageDir, folder));
-  writeFileSync(join(packageDir, 'package.json'), '{"type":"module"}');
-  writeFileSync(join(packageDir, 'dist', 'mendgate.js'), bundle);
-  for (const name of ['mendgate.js', 'node24.js']) copyFileSync(join(root, 'bin', name), join(packageDir, 'bin', name));
-});
-afterAll(() => rmSync(packageDir, { recursive: true, force: true }));
-
-const run = (node: readonly string[], ...args: string[]) =>
-  spawnSync(process.execPath, [...node, launcher, ...args], { encoding: 'utf8' });
-
-/** Runs a test with a newer Node binary in `node_modules`, as `npm install node` provides. */
-function withLocalNode(act: () => void | Promise<void>): () => Promise<void> {
-  return async () => {
-    const nodeDir = join(packageDir, 'node_modules', 'node');
-    mkdirSync(join(nodeDir, 'bin'), { recursive: true });
-    writeFileSync(join(nodeDir, 'package.json'), '{"name":"node"}');
-    symlinkSync(process.execPath, join(nodeDir, 'bin', 'node'));
-    try {
-      await act();
-    } finally {
-      rmSync(join(packageDir, 'node_modules'), { recursive: true, force: true });
-    }
-  };
+/** Runs the launcher of an installed package with this bundle. The package has no sources, so nothing is built. */
+function launch(bundle: string | undefined, ...args: string[]) {
+  const root = createTempDir();
+  for (const path of ['bin', 'package.json']) cpSync(repoPath(path), join(root, path), { recursive: true });
+  mkdirSync(join(root, 'dist'));
+  if (bundle !== undefined) writeFileSync(join(root, 'dist/mendgate.js'), bundle);
+  return { root, ...spawnSync(process.execPath, [join(root, 'bin/mendgate.js'), ...args], { encoding: 'utf8' }) };
 }
 
-test.each([
-  ['v24.0.0', true],
-  ['v26.1.0', true],
-  ['v100.0.0', true],
-  ['v23.11.1', false],
-  ['v20.20.2', false],
-  ['v4.9.1', false],
-  ['', false],
-  ['nonsense', false],
-])('Node %s is new enough: %s', (version, expected) => {
-  expect(isSupportedNode(version)).toBe(expected);
+test('runs the bundle with the arguments and MENDGATE_ROOT, and keeps its exit code', () => {
+  const bundle = 'console.log(JSON.stringify([process.env.MENDGATE_ROOT, ...process.argv.slice(2)]));';
+  const { root, status, stdout } = launch(`${bundle} process.exitCode = 42;`, 'alarm', 'a b');
+  expect(JSON.parse(stdout)).toEqual([root, 'alarm', 'a b']);
+  expect(status).toBe(42);
 });
 
-test('prefers the running Node and falls back to the one in node_modules', () => {
-  expect(findNode(packageDir)).toBe(process.execPath);
-  expect(findNode(root, 'v20.0.0')).toBe(join(root, 'node_modules', 'node', 'bin', 'node'));
-  expect(findNode(packageDir, 'v20.0.0')).toBeUndefined();
-});
-
-test('exits with 3 and installation instructions when no supported Node is found', () => {
-  const { status, stdout, stderr } = run(oldNode, 'start');
-  expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
-  expect(stderr).toMatch(/Node v20\.19\.0.*needs Node 24/);
-  expect(stderr).toMatch(/nodejs\.org|npm install node@24/);
-});
-
-describe.each([
-  ['in this process', []],
-  ['in a newer Node', oldNode],
-])('%s', (_, node) => {
-  test(
-    'forwards arguments unchanged and sets MENDGATE_ROOT',
-    withLocalNode(() => {
-      const unusualArgs = ['alarm', 'a b', '', '--x=$HOME', 'ü"\'\\', '*'];
-      const { status, stdout } = run(node, ...unusualArgs);
-      expect(status).toBe(0);
-      expect(JSON.parse(stdout)).toEqual({ args: unusualArgs, root: packageDir, version: process.version });
-    }),
-  );
-
-  test.each([0, 1, 2, 3, 42])('forwards exit code %i', (code) =>
-    withLocalNode(() => expect(run(node, 'exit', String(code)).status).toBe(code))(),
-  );
-
-  test(
-    'exits with 3 and prints the error when the bundle throws',
-    withLocalNode(() => {
-      const { status, stderr } = run(node, 'throw');
-      expect(status).toBe(3);
-      expect(stderr).toContain('broken on purpose');
-    }),
-  );
-
-  test.each(['SIGINT', 'SIGTERM'] as const)('forwards %s to the bundle', (signal) =>
-    withLocalNode(async () => {
-      const signalFile = join(packageDir, `${signal}-${node.length}`);
-      const { child } = await startAndWait(node, signalFile);
-      child.kill(signal);
-      expect(await waitForExit(child)).toBe(7);
-      expect(existsSync(signalFile)).toBe(true);
-    })(),
-  );
-});
-
-test(
-  'the child process stops when the launcher receives SIGKILL',
-  withLocalNode(async () => {
-    const signalFile = join(packageDir, 'orphan');
-    const { child, pid } = await startAndWait(oldNode, signalFile);
-    expect(pid).not.toBe(child.pid);
-    child.kill('SIGKILL');
-    await waitForExit(child);
-    // The child runs its normal signal handler.
-    await waitForFile(signalFile);
-  }),
-);
-
-test('the launcher uses no syntax newer than ES2020', async () => {
-  for (const name of ['bin/mendgate.js', 'bin/node24.js']) {
-    const text = readFileSync(join(root, name), 'utf8');
-    const minify = (code: string) => transform(code, { target: 'esnext', minifyWhitespace: true });
-    // Targeting ES2020 changes the output only if the source uses newer syntax.
-    const lowered = await transform(text, { target: 'es2020' });
-    expect((await minify(lowered.code)).code, name).toBe((await minify(text)).code);
-  }
-});
-
-/** Starts the stub bundle and returns its PID once its signal handlers are installed. */
-async function startAndWait(
-  node: readonly string[],
-  signalFile: string,
-): Promise<{ child: ChildProcess; pid: number }> {
-  const child = spawn(process.execPath, [...node, launcher, 'wait', signalFile], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+test('exits with 3 and prints the error when the bundle throws', () => {
+  expect(launch("throw new Error('broken on purpose')")).toMatchObject({
+    status: 3,
+    stderr: 'mendgate: broken on purpose\n',
   });
-  const line = await new Promise<string>((resolve) => child.stdout?.once('data', (data) => resolve(String(data))));
-  return { child, pid: Number(/ready (\d+)/.exec(line)?.[1]) };
-}
+});
 
-const waitForExit = (child: ChildProcess): Promise<number | null> =>
-  new Promise((resolve) => child.once('exit', (code) => resolve(code)));
+test('says how to repair an installation that npm did not build', () => {
+  expect(launch(undefined)).toMatchObject({ status: 3, stderr: expect.stringContaining('--ignore-scripts=false') });
+});
 
-/** Polls until the file exists or the test times out. */
-async function waitForFile(path: string): Promise<void> {
-  while (!existsSync(path)) await new Promise((resolve) => setImmediate(resolve));
-}
+const entryPoints = ['bin/mendgate.js', 'tools/install.js', 'tools/prepare.js'];
+
+test.each(entryPoints)('%s prints only the Node.js version that it needs on an older one', (path) => {
+  const oldNode = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'25.9.0'})";
+  expect(spawnSync(process.execPath, ['--import', oldNode, repoPath(path)], { encoding: 'utf8' })).toMatchObject({
+    status: 3,
+    stdout: '',
+    stderr: 'mendgate: this is Node.js 25.9.0, and Mendgate needs 26 or newer. Install it from https://nodejs.org/.\n',
+  });
+});
+
+test.each([...entryPoints, 'bin/require-node.cjs'])('%s has no syntax that Node.js 16 refuses', async (path) => {
+  const text = readFileSync(repoPath(path), 'utf8');
+  // An older target changes the output only if the source uses newer syntax.
+  const [lowered, current] = await Promise.all(['node16', 'esnext'].map((target) => transform(text, { target })));
+  expect(lowered?.code).toBe(current?.code);
+});

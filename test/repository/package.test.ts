@@ -9,7 +9,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
 import { bundleOptions } from '../../tools/build.ts';
 import { writePackage } from '../../tools/package.ts';
-import { describeThirdParties } from '../../tools/third-party.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'mendgate-package-'));
 const readPackaged = (path: string): string => readFileSync(join(directory, path), 'utf8');
@@ -23,7 +22,8 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Allowlist of published files. Anything else, such as sources, tests or a data directory, fails the test. */
 const shipped = [
-  /^bin\/(mendgate|node24)\.js$/,
+  /^bin\/mendgate\.js$/,
+  /^bin\/require-node\.cjs$/,
   /^dist\/(mendgate|onnx-worker|parser-worker)\.js$/,
   /^dist\/ort-wasm-simd-threaded\.(mjs|wasm)$/,
   /^dist\/chunks\/[\w.-]+\.js$/,
@@ -61,9 +61,9 @@ describe('npm package', () => {
     expect(shipped.filter((pattern) => !files.some((path) => pattern.test(path)))).toEqual([]);
   });
 
-  test('can be published, needs Node.js 24 and runs no scripts', () => {
+  test('can be published, needs Node.js 26 and runs no scripts', () => {
     const published = JSON.parse(readPackaged('package.json'));
-    expect(published).toMatchObject({ version: manifest.version, engines: { node: '>=24' } });
+    expect(published).toMatchObject({ version: manifest.version, engines: { node: '>=26' } });
     expect(Object.keys(published).filter((key) => /^(private|scripts|(dev|optional)Dependencies)$/.test(key))).toEqual(
       [],
     );
@@ -81,11 +81,16 @@ describe('npm package', () => {
     expect(Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)).toEqual([]);
   });
 
+  test('asks for the versions of the CDK that are tested, or later ones', () => {
+    const tested: Record<string, string> = manifest.devDependencies;
+    for (const [name, range] of Object.entries(manifest.peerDependencies)) expect(range, name).toBe(`^${tested[name]}`);
+  });
+
   test.each([
     ['dist', 'hono', 'hono'],
     ['dist/console', '@tanstack/react-query', '%40tanstack/react-query'],
   ] as const)('has an SBOM and license notices in %s that list %s', (folder, name, encoded) => {
-    const version = manifest.dependencies[name];
+    const version = manifest.devDependencies[name];
     expect(JSON.parse(readPackaged(`${folder}/sbom.cdx.json`)).components).toContainEqual(
       expect.objectContaining({ name, version, purl: `pkg:npm/${encoded}@${version}` }),
     );
@@ -126,9 +131,5 @@ describe('the bundle', () => {
       /^src\/adapters\/(eks\/|email\/ses|queue\/sqs\/|secrets\/(kms-|secrets-manager)|step-functions\/|store\/(dynamodb|s3)\/|websocket\/api-)/,
     ];
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);
-  });
-
-  test.each(['vitest', '@vitest/spy'])('cannot include %s, which a production audit leaves out', (name) => {
-    expect(() => describeThirdParties([`node_modules/${name}/index.js`])).toThrow('is a development dependency');
   });
 });

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,7 +11,7 @@ let root: string;
 
 const npm = `#!/bin/sh
   echo install >>calls.log
-  mkdir -p node_modules/node/bin
+  mkdir -p node_modules
   cp package-lock.json node_modules/.package-lock.json
 `;
 const build = `
@@ -30,8 +30,8 @@ function write(path: string, text: string): void {
   writeFileSync(join(root, path), text, { mode: 0o755 });
 }
 const remove = (path: string): void => rmSync(join(root, path), { recursive: true });
-const run = (script: string) =>
-  promisify(execFile)(process.execPath, [join(root, script)], { env: { PATH: `${root}:${process.env.PATH}` } });
+const run = (script: string, env: object = {}) =>
+  promisify(execFile)(process.execPath, [join(root, script)], { env: { PATH: `${root}:${process.env.PATH}`, ...env } });
 
 /** Returns the calls since the last time. */
 function takeCalls(): string[] {
@@ -41,11 +41,10 @@ function takeCalls(): string[] {
 }
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'mendgate-checkout-'));
-  const tools = ['build-record.js', 'file-lock.js', 'install.js', 'verify-node.js', 'write-build.ts'];
-  for (const path of ['bin', ...tools.map((name) => `tools/${name}`)])
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'mendgate-checkout-')));
+  const tools = ['build-record.js', 'file-lock.ts', 'install.js', 'prepare.js', 'write-build.ts'];
+  for (const path of ['bin', 'package.json', ...tools.map((name) => `tools/${name}`)])
     cpSync(join(import.meta.dirname, '../..', path), join(root, path), { recursive: true });
-  write('package.json', '{"type":"module"}');
   write('package-lock.json', lock('1.0.0'));
   write('npm', npm);
   write('tools/build.ts', build);
@@ -94,7 +93,24 @@ test.each([
   expect(takeCalls()).toEqual(['install']);
 });
 
-test('rejects a Node.js binary with an unknown hash', async () => {
-  write('node_modules/node/bin/node', 'tampered');
-  await expect(run('tools/install.js')).rejects.toThrow('has the SHA-256 hash');
+test('npm ci and npx build nothing in a clone', async () => {
+  write('calls.log', '');
+  for (const INIT_CWD of [root, join(root, 'src')]) await run('tools/prepare.js', { INIT_CWD });
+  expect(takeCalls()).toEqual([]);
 });
+
+test.each([{}, { npm_config_global: 'true', npm_config_install_links: 'true' }])(
+  'an installation from Git with the options %o builds the package without them, and fails if the build does',
+  async (options) => {
+    write('npm', '#!/bin/sh\necho "$@" $npm_config_global $npm_config_install_links >>calls.log; exit 7');
+    await expect(run('tools/prepare.js', { INIT_CWD: `${root}-app`, ...options })).rejects.toMatchObject({ code: 7 });
+    expect(takeCalls()).toEqual(['run prepack']);
+  },
+);
+
+test.each([{ npm_config_global: 'true' }, { npm_config_location: 'global' }])(
+  'an installation from Git with the options %o asks for --install-links',
+  async (options) => {
+    await expect(run('tools/prepare.js', { INIT_CWD: tmpdir(), ...options })).rejects.toThrow('needs --install-links');
+  },
+);

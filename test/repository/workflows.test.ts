@@ -20,6 +20,13 @@ test('CI runs on the oldest supported version of Node.js', () => {
   expect(jobs.platform.strategy.matrix.include).toContainEqual(expect.objectContaining({ node }));
 });
 
+test('the workflows and the image use no other version of Node.js', () => {
+  const versions = [...listFiles('.github/workflows/*.yml'), 'deploy/Dockerfile'].flatMap(
+    (file) => readText(file).match(/(?<=\bnode(-version)?: ?)\d+/g) ?? [],
+  );
+  expect(new Set(versions)).toEqual(new Set([manifest.engines.node.replace('>=', '')]));
+});
+
 test('the required check waits for every other job', () => {
   expect([...jobs.result.needs, 'result'].sort()).toEqual(Object.keys(jobs).sort());
 });

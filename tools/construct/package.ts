@@ -4,17 +4,20 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { minimumNodeMajor } from '../../bin/require-node.js';
 import { assetPaths } from '../../lib/paths.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { bundleOptions } from '../build.ts';
-import { peerPackages, sharedBundleOptions } from '../bundler.ts';
+import { sharedBundleOptions } from '../bundler.ts';
 import { describeThirdParties } from '../third-party.ts';
 import { buildDeclarations } from './declarations.ts';
 
 const { root } = assetPaths;
 
-/** A statement that ends a pipeline on an older Node.js with the reason, instead of with a missing function. */
-const requireNode = `if (parseInt(process.versions.node, 10) < ${minimumNodeMajor}) throw new Error('Mendgate needs Node ${minimumNodeMajor} or newer, but this is Node ' + process.version + '.');`;
+/** The entry points check the version before they load a bundle, whose syntax or imports an older Node.js would refuse. */
+const entryPoints = {
+  cdk: "require('../bin/require-node.cjs');\nmodule.exports = require('./cdk-main.cjs');\n",
+  aws: "#!/usr/bin/env node\nimport '../bin/require-node.cjs';\nawait import('./aws-main.js');\n",
+};
 
 /** The options' schema names the evidence sources, whose clients are imported lazily and never during synthesis. */
 const omitLazyImports: Plugin = {
@@ -35,15 +38,15 @@ export async function writeConstruct(directory: string): Promise<void> {
   const outdir = join(directory, 'dist');
   const construct = await build({
     ...sharedBundleOptions,
-    entryPoints: { cdk: 'lib/mendgate.ts' },
+    entryPoints: { 'cdk-main': 'lib/mendgate.ts' },
     // Every CDK app can load CommonJS, whereas the Jest that `cdk init` sets up cannot load an ES module.
     format: 'cjs',
     outExtension: { '.js': '.cjs' },
-    banner: { js: `'use strict';\n${requireNode}` },
+    banner: { js: "'use strict';" },
     define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
     splitting: false,
     plugins: [omitLazyImports],
-    external: [...peerPackages],
+    external: Object.keys(manifest.peerDependencies),
     outdir,
     metafile: true,
   });
@@ -58,9 +61,8 @@ export async function writeConstruct(directory: string): Promise<void> {
   });
   // cloudformation-diff reads CloudFormation's resource schemas from the parent of its chunk's directory.
   copyFileSync(join(root, 'node_modules/@aws-cdk/aws-service-spec/db.json.gz'), join(outdir, 'db.json.gz'));
-  // An older Node.js would fail on the program's imports before it reached the check.
-  const launcher = `#!/usr/bin/env node\n${requireNode}\nawait import('./aws-main.js');\n`;
-  writeFileSync(join(outdir, 'aws.js'), launcher, { mode: 0o755 });
+  writeFileSync(join(outdir, 'cdk.cjs'), entryPoints.cdk);
+  writeFileSync(join(outdir, 'aws.js'), entryPoints.aws, { mode: 0o755 });
   const inputs = [construct, program].flatMap(({ metafile }) => Object.keys(metafile.inputs));
   for (const [name, text] of Object.entries(describeThirdParties(inputs)))
     writeFileSync(join(outdir, 'aws', name), text);

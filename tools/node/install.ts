@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheHome, ensureCondaEnvironment, runInstaller } from '../conda.ts';
-import { withFileLock } from '../file-lock.js';
+import { withFileLock } from '../file-lock.ts';
 import { buildBaseLayers } from './base-images.ts';
 
 const cache = join(cacheHome, 'mendgate-node');

@@ -76,8 +76,8 @@ test('an app type-checks, passes cdk-nag and cfn-lint, is reproducible, and can 
 test.each(['cdk.cjs', 'aws.js'])('%s names the Node.js version that it needs', async (file) => {
   const oldNode = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.20.0'})";
   expect(await run(installation, [process.execPath, '--import', oldNode, `dist/${file}`])).toEqual({
-    code: 1,
-    output: expect.stringContaining('Error: Mendgate needs Node 24 or newer'),
+    code: 3,
+    output: expect.stringMatching(/^mendgate: this is Node.js 22.20.0, and Mendgate needs 26 or newer.*\n$/),
   });
 });
 

@@ -9,11 +9,11 @@ export const installation = inject('installation');
 export const installedLauncher = join(installation, 'bin/mendgate.js');
 
 /** Creates a user with an empty home directory and default settings, who runs the installed CLI there. */
-export function createUser(variables: Record<string, string> = {}) {
+export function createUser(variables: Record<string, string> = {}, launcher = installedLauncher) {
   const home = createTempDir();
   const env = { HOME: home, PATH: process.env.PATH, MENDGATE_EMBEDDINGS: 'off', ...variables };
   function start(...args: string[]) {
-    const child = spawn(process.execPath, [installedLauncher, ...args], {
+    const child = spawn(process.execPath, [launcher, ...args], {
       cwd: home,
       env,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -108,7 +108,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'lib/cli/': [contracts, 'lib/', 'src/core/', 'src/adapters/', 'src/runtime/', 'cdk.json'],
   'bin/': ['lib/', 'src/runtime/local/docs.ts'],
   // No other shipped code may import tools/. The launcher does so only in a clone, to install and build it.
-  'bin/mendgate.js': ['bin/node24.js', 'tools/build-record.js', 'tools/install.js'],
+  'bin/mendgate.js': ['bin/require-node.cjs', 'tools/build-record.js', 'tools/install.js'],
   'console/': [contracts],
 };
 

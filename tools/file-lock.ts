@@ -4,13 +4,10 @@ const staleAfterMs = 30 * 60_000;
 
 /**
  * Runs `work` under an exclusive lock file. A lock left by a dead process is taken over.
- * @template T
- * @param {string} path
- * @param {string} description Printed while waiting for the lock.
- * @param {() => T} work
- * @returns {T}
+ *
+ * @param description - Printed while waiting for the lock.
  */
-export function withFileLock(path, description, work) {
+export function withFileLock<T>(path: string, description: string, work: () => T): T {
   let notified = false;
   while (!tryAcquire(path)) {
     const holder = readLockHolder(path);
@@ -29,22 +26,18 @@ export function withFileLock(path, description, work) {
   }
 }
 
-/** @param {string} path */
-function tryAcquire(path) {
+function tryAcquire(path: string): boolean {
   try {
     writeFileSync(path, String(process.pid), { flag: 'wx' });
     return true;
   } catch (error) {
-    if (/** @type {NodeJS.ErrnoException} */ (error).code === 'EEXIST') return false;
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
   }
 }
 
-/**
- * Returns the PID of the lock holder, 0 if the lock has expired, or undefined if it cannot be read.
- * @param {string} path
- */
-function readLockHolder(path) {
+/** Returns the PID of the lock holder, 0 if the lock has expired, or undefined if it cannot be read. */
+function readLockHolder(path: string): number | undefined {
   try {
     if (Date.now() - statSync(path).mtimeMs > staleAfterMs) return 0;
     const pid = Number(readFileSync(path, 'utf8'));
@@ -54,23 +47,18 @@ function readLockHolder(path) {
   }
 }
 
-/** @param {number} pid */
-function isAlive(pid) {
+function isAlive(pid: number): boolean {
   if (pid === 0) return false;
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return /** @type {NodeJS.ErrnoException} */ (error).code === 'EPERM';
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }
 
-/**
- * Renames the lock before deleting it, so that only one waiting process succeeds.
- * @param {string} path
- * @param {number} stalePid
- */
-function removeStaleLock(path, stalePid) {
+/** Renames the lock before deleting it, so that only one waiting process succeeds. */
+function removeStaleLock(path: string, stalePid: number): void {
   const tempPath = `${path}.${process.pid}`;
   try {
     renameSync(path, tempPath);
