@@ -25,11 +25,11 @@ const requireAuth: SMTPServerOptions = {
 };
 const createTestMailer = (
   server: Partial<SmtpServer>,
-  overrides: { ca?: string; password?: string; timeoutMs?: number } = {},
+  overrides: { from?: string; ca?: string; password?: string; timeoutMs?: number } = {},
 ): EmailSender =>
   createSmtpMailer({
     server: { host: '127.0.0.1', port: 1, tls: 'required', ...server },
-    from,
+    from: overrides.from ?? from,
     password: async () => overrides.password,
     ...(overrides.ca !== undefined && { ca: overrides.ca }),
     timeouts: { stepMs: overrides.timeoutMs ?? 120_000, totalMs: 2 * (overrides.timeoutMs ?? 120_000) },
@@ -144,6 +144,18 @@ describe('SMTP failures', () => {
     const mail = createTestMailer({ port: smtp.port }, { ca: cert });
     expect(await mail.send(buildEmail('ada@example.com', { text: 'SPAM' }))).toBe('refused');
     expect(await catchErrorCode(mail.send(buildEmail('ada@relay.example')))).toBe('Unavailable');
+    expect(smtp.delivered).toEqual([]);
+  });
+
+  test('refuses a malformed recipient, and names the option if the sender is malformed', async () => {
+    const smtp = await open();
+    const mail = createTestMailer({ port: smtp.port }, { ca: cert });
+    expect(await mail.send(buildEmail('ada@example..com'))).toBe('refused');
+    const misconfigured = createTestMailer({ port: smtp.port }, { ca: cert, from: 'mendgate@example..com' });
+    await expect(misconfigured.send(buildEmail('ada@example.com'))).rejects.toMatchObject({
+      code: 'Unavailable',
+      hint: 'Set --email-from to a valid address.',
+    });
     expect(smtp.delivered).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-import { createTransport } from 'nodemailer';
+import { createTransport, type NodemailerError } from 'nodemailer';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { EmailMessage, EmailSender } from '../../../core/platform/ports/notifications.ts';
@@ -84,13 +84,18 @@ export function createSmtpMailer({
 
 /** Returns for a permanent rejection of this email (5yz in RFC 5321). Throws for temporary (4yz) and sender errors. */
 function handleSendError(error: unknown, { host, port }: SmtpServer): 'refused' {
-  const smtpError = error as { code?: string; command?: string; response?: string; responseCode?: number };
+  const smtpError = error as NodemailerError;
   const detail = sanitizeLine(error instanceof Error ? error.message : 'no message').slice(0, 300);
   const message = `mail server ${host}:${port}: ${smtpError.code ?? 'error'}: ${detail}`;
   const status = smtpError.responseCode ?? 0;
+  // Nodemailer refuses a malformed address before it connects, and lists the address only if it is the recipient's.
+  if (smtpError.code === 'EENVELOPE' && smtpError.command === 'API') {
+    if (smtpError.rejected !== undefined) return 'refused';
+    throw new MendgateError('Unavailable', message, 'Set --email-from to a valid address.');
+  }
   if (smtpError.code === 'EAUTH' || smtpError.code === 'ENOAUTH')
     throw new MendgateError('Unavailable', message, 'Check the username in --smtp and its password.');
-  // Nodemailer reports a certificate that Node.js rejects as a socket error, and overwrites the error's code.
+  // Nodemailer reports a certificate that Node.js rejects as a socket error.
   if (smtpError.code === 'ETLS' || (smtpError.code === 'ESOCKET' && /certificate/i.test(detail)))
     throw new MendgateError(
       'Unavailable',
