@@ -66,7 +66,7 @@ function LatencyChart({ manifest, runs }: { manifest: ManifestStatus; runs: read
         />
       }
     >
-      <LineChart
+      <LineChart<Date>
         ariaLabel={`Latency of ${selected}`}
         height={200}
         hideFilter

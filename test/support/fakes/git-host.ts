@@ -153,15 +153,15 @@ function createGitHubApi({ git, ...repository }: Repository) {
       );
     })
     .post('/git/trees', async (c) => {
-      const body = await c.req.json();
+      const body = await c.req.json<{ base_tree: string; tree: Entry[] }>();
       return c.json({ sha: repository.writeTree(body.base_tree, body.tree) });
     })
     .post('/git/commits', async (c) => {
-      const { tree, parents, message } = await c.req.json();
+      const { tree, parents, message } = await c.req.json<{ tree: string; parents: [string]; message: string }>();
       return c.json({ sha: git('commit-tree', tree, '-p', parents[0], '-m', message) });
     })
     .post('/git/refs', async (c) => {
-      const { ref, sha } = await c.req.json();
+      const { ref, sha } = await c.req.json<{ ref: string; sha: string }>();
       return c.json({ result: git('update-ref', ref, sha, '') });
     })
     .delete('/git/refs/:ref', (c) => c.json({ result: git('update-ref', '-d', `refs/${c.req.param('ref')}`) }))
@@ -169,7 +169,7 @@ function createGitHubApi({ git, ...repository }: Repository) {
       c.json(repository.pulls.filter(({ branch }) => `acme:${branch}` === c.req.query('head')).map(view)),
     )
     .post('/pulls', async (c) => {
-      const { head, body } = await c.req.json();
+      const { head, body } = await c.req.json<{ head: string; body: string }>();
       return c.json(view(repository.open(head, body)));
     })
     .patch('/pulls/:number', (c) => c.json(view(repository.close(c.req.param('number')))));
@@ -207,7 +207,7 @@ function createGitLabApi({ git, ...repository }: Repository) {
       c.json(repository.listChanged(c.req.param('sha')).map((path) => ({ new_path: path }))),
     )
     .post('/repository/commits', async (c) => {
-      const body = await c.req.json();
+      const body = await c.req.json<{ start_sha: string; actions: Entry[]; commit_message: string; branch: string }>();
       const tree = repository.writeTree(body.start_sha, body.actions);
       const id = git('commit-tree', tree, '-p', body.start_sha, '-m', body.commit_message);
       git('branch', body.branch, id);
@@ -217,7 +217,7 @@ function createGitLabApi({ git, ...repository }: Repository) {
       c.json(repository.pulls.filter(({ branch }) => branch === c.req.query('source_branch')).map(view)),
     )
     .post('/merge_requests', async (c) => {
-      const body = await c.req.json();
+      const body = await c.req.json<{ source_branch: string; description: string }>();
       return c.json(view(repository.open(body.source_branch, body.description)));
     })
     .put('/merge_requests/:number', (c) => c.json(view(repository.close(c.req.param('number')))));

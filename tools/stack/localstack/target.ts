@@ -6,6 +6,7 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
+import { mount } from 'hono/mount';
 import { proxy } from 'hono/proxy';
 import { localStackAccount } from '../../../lib/context.ts';
 import type { DemoTarget, Services } from '../demo/deployment.ts';
@@ -63,7 +64,10 @@ async function prepare(
     path,
     createSesApi((email) => emails.push(email)),
   );
-  callbacks.mount(path, (raw) => proxy(awsUrl + new URL(raw.url).pathname, { raw }));
+  callbacks.all(
+    `${path}/*`,
+    mount((raw) => proxy(awsUrl + new URL(raw.url).pathname, { raw })),
+  );
   const server = createServer(getRequestListener(callbacks.fetch, { overrideGlobalObjects: false }));
   const callbackUrl = (await listen(server, cleanup, host)) + path;
   // The functions contain no native code, and Docker needs an emulator for another architecture.

@@ -154,7 +154,7 @@ async function handleRequest(
     const headers = incoming.headers as Asked['headers'];
     const request: Asked = {
       params: context.req.param() as Record<string, string>,
-      query: context.req.query(),
+      query: context.req.query() as Record<string, string>,
       headers,
       body: new Uint8Array(),
       reserveMemory: body.reserve,
