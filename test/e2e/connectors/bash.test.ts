@@ -107,15 +107,15 @@ const editedScripts = fc
 const sample = (scripts: fc.Arbitrary<string>, numRuns: number) =>
   fc.sample(scripts, { numRuns, seed: 1, unbiased: true });
 
-test('the guard finds no syntax error in scripts that Bash accepts', () => {
-  const accepted = sample(validScripts, 300).filter((script) => runBash(script, '-n').status === 0);
+test('the guard finds no syntax error in scripts that Bash accepts', async () => {
+  const accepted = (await sample(validScripts, 300)).filter((script) => runBash(script, '-n').status === 0);
   expect(accepted.length).toBeGreaterThan(250);
   expect(accepted.filter((script) => JSON.stringify(runGuard(script).result).includes('Invalid shell'))).toEqual([]);
 });
 
 test.each([
-  ['valid', sample(validScripts, 500)],
-  ['edited', sample(editedScripts, 3000)],
+  ['valid', await sample(validScripts, 500)],
+  ['edited', await sample(editedScripts, 3000)],
 ])('in %s scripts that the guard allows, Bash makes only calls that it checked', (_, scripts) => {
   const calls = scripts.flatMap((script) => {
     const { result, calls: checked } = runGuard(script);

@@ -136,9 +136,9 @@ describe('invalid context', () => {
   });
 });
 
-test('throws only InvalidContextError for arbitrary input', () => {
+test('throws only InvalidContextError for arbitrary input', async () => {
   const names = fc.oneof(fc.constantFrom(...Object.keys(DeployContext.shape)), fc.string({ maxLength: 12 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(names, fc.oneof(fc.anything(), fc.json(), fc.string())), (values) => {
       try {
         expect(parseContext(values).stack).toMatch(/^[A-Za-z]/);

@@ -61,7 +61,7 @@ describe('errors returned to Step Functions', () => {
 
   test('throws only MendgateError for arbitrary payloads', () =>
     fc.assert(
-      fc.asyncProperty(fc.anything(), async (invalid) => {
+      fc.property(fc.anything(), async (invalid) => {
         const handler = createStepHandler([diagnoseIncident], {
           store: () => createFailingStore(new MendgateError('Unavailable', 'off', 'wait')),
           objects: () => ({ put: async () => '', get: async () => undefined, remove: async () => {} }),

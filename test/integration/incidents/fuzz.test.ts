@@ -137,7 +137,7 @@ const isKnown = (objects: readonly KubeObject[], { kind, namespace, name }: Targ
 
 test('returns a valid diagnosis for corrupted evidence and never reports unhealthy pods as healthy', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...developmentSet), arbitraryCorruption, async (name, corruption) => {
+    fc.property(fc.constantFrom(...developmentSet), arbitraryCorruption, async (name, corruption) => {
       const { replay, objects } = await corruptIncident(loadIncident(incidentsFolder, name), corruption);
       const record = await collectIncident(replay);
       const diagnosis = diagnose(record, {});

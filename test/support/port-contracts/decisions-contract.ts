@@ -171,7 +171,7 @@ export async function checkConcurrentDecisions(store: Store, numRuns: number): P
   for (const user of [ada, bob]) await store.write([createItem(schemas.user, keys.user(tenant, user.id), user)]);
   let serial = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.scheduler(),
       fc.record({ expiry: fc.boolean(), withEmails: fc.boolean(), clicks: fc.integer({ min: 1, max: 2 }) }),
       async (scheduler, { expiry, withEmails, clicks }) => {

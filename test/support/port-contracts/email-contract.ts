@@ -60,7 +60,7 @@ export function emailContract(name: string, open: () => Promise<EmailFixture>, s
 
     test('preserves Unicode and long lines', () =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.stringMatching(/^[!-~äßéλ文😀]([ -~äßéλ文😀]{0,300}[!-~äßéλ文😀])?$/u),
           fc.stringMatching(/^[!-~äßéλ文😀]([ -~äßéλ文😀\n]{0,3000}[!-~äßéλ文😀])?$/u),
           async (subject, text) => {

@@ -20,7 +20,7 @@ export function encryptorContract(
   describe(name, () => {
     test('decrypts only with the original context', () =>
       fc.assert(
-        fc.asyncProperty(text, text, text, async (plaintext, context, other) => {
+        fc.property(text, text, text, async (plaintext, context, other) => {
           const encryptor = await open();
           const ciphertext = await encryptor.encrypt(plaintext, context);
           expect(await encryptor.decrypt(ciphertext, context)).toBe(plaintext);
@@ -43,7 +43,7 @@ export function encryptorContract(
 
     test.skipIf(skip.changed)(`rejects tampered ciphertext${formatSkipReason(skip.changed)}`, () =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.nat(),
           fc.string({ unit: 'binary-ascii', minLength: 1, maxLength: 1 }),
           async (offset, replacement) => {
@@ -61,7 +61,7 @@ export function encryptorContract(
 
     test('throws Forbidden for arbitrary input', () =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.oneof(
             fc.string(),
             fc.string().map((rest) => `v1.${rest}`),

@@ -45,7 +45,7 @@ export function eventStreamContract(name: string, open: () => Promise<EventStrea
         const client = await connect();
         const sent: string[] = [];
         await fc.assert(
-          fc.asyncProperty(fc.json({ stringUnit: 'grapheme' }), async (frame) => {
+          fc.property(fc.json({ stringUnit: 'grapheme' }), async (frame) => {
             sent.push(frame);
             expect(await stream.push(client.connection, frame)).toBe('sent');
           }),

@@ -34,7 +34,7 @@ export function objectStoreContract(
       withFixture(async (objects) => {
         const bytes = fc.oneof(fc.uint8Array(), fc.constantFrom(new Uint8Array(), new Uint8Array(1 << 20).fill(7)));
         await fc.assert(
-          fc.asyncProperty(bytes, async (content) => {
+          fc.property(bytes, async (content) => {
             const received = await objects.get(await objects.put(content));
             expect(received && Buffer.compare(received, content)).toBe(0);
           }),

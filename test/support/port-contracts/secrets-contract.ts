@@ -56,7 +56,7 @@ export function secretsContract(name: string, open: () => Promise<SecretsFixture
     test('round-trips arbitrary values', () =>
       withFixture(async ({ secrets, put }) => {
         await fc.assert(
-          fc.asyncProperty(fc.string({ unit: 'grapheme', minLength: 1 }), async (value) => {
+          fc.property(fc.string({ unit: 'grapheme', minLength: 1 }), async (value) => {
             await put('any', value);
             expect((await secrets.read('any'))[0]).toBe(value);
           }),

@@ -29,7 +29,7 @@ function recordRevisions(inner: ExecutionStore, revisions: number[]): ExecutionS
 describe('two engines on one store', () => {
   test('commit each transition once in any interleaving', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.scheduler(), fc.infiniteStream(fc.constantFrom(0, 1, 2)), async (scheduler, choices) => {
+      fc.property(fc.scheduler(), fc.iterator(fc.constantFrom(0, 1, 2)), async (scheduler, choices) => {
         const revisions: number[] = [];
         const store = recordRevisions(createMemoryExecutionStore(), revisions);
         const clock = virtualClock();

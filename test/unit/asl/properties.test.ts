@@ -41,17 +41,17 @@ function tryWrite(path: ReferencePath, root: Json, value: Json): Json | undefine
 }
 
 describe('reference paths', () => {
-  test('round-trips through formatting and parsing', () => {
-    fc.assert(
+  test('round-trips through formatting and parsing', async () => {
+    await fc.assert(
       fc.property(steps, (path) => {
         expect(parseOrThrow(formatPath(path)).steps).toEqual(path);
       }),
     );
   });
 
-  test('parsing never throws', () => {
+  test('parsing never throws', async () => {
     const hostile = fc.oneof(fc.string(), fc.stringMatching(/^\$[.$[\]'*?@a0-9:-]{0,12}$/));
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, (text) => {
         const path = parseReferencePath(text);
         if (path instanceof InvalidPath) expect(path.message).not.toBe('');
@@ -61,9 +61,9 @@ describe('reference paths', () => {
     );
   });
 
-  test('satisfies the lens laws and does not mutate the input', () => {
+  test('satisfies the lens laws and does not mutate the input', async () => {
     let writeCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, json, json, json, (path, root, first, second) => {
         const location = parseOrThrow(formatPath(path));
         const before = JSON.stringify(root);
@@ -82,8 +82,8 @@ describe('reference paths', () => {
     expect(writeCount).toBeGreaterThan(200);
   });
 
-  test('writing preserves other fields', () => {
-    fc.assert(
+  test('writing preserves other fields', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(key, json), key, key, json, (root, writtenKey, otherKey, value) => {
         fc.pre(writtenKey !== otherKey);
         const after = writePath(parseOrThrow(formatPath([writtenKey])), root, value);
@@ -112,17 +112,17 @@ describe('untrusted definitions', () => {
     }
   };
 
-  test('throws only InvalidDefinitionError for arbitrary values', () => {
-    fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.anything()), expectOnlyValidationErrors), { numRuns: 500 });
+  test('throws only InvalidDefinitionError for arbitrary values', async () => {
+    await fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.anything()), expectOnlyValidationErrors), { numRuns: 500 });
   });
 
-  test('throws only InvalidDefinitionError for mutations of a valid definition', () => {
+  test('throws only InvalidDefinitionError for mutations of a valid definition', async () => {
     const valid = { StartAt: 'Work', States: JSON.parse(JSON.stringify(machine)) } as Json;
     const paths = listPaths(valid);
     expect(paths.length).toBeGreaterThan(60);
     expect(() => loadMachine(valid, {})).not.toThrow();
     const text = fc.oneof(json, fc.stringMatching(/^(\$|States\.)[A-Za-z.$[\]()',{}*0-9\\ ]{0,30}$/));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...paths), text, (path, value) => {
         expectOnlyValidationErrors(writePath({ text: '', context: false, steps: path }, valid, value));
       }),
@@ -198,7 +198,7 @@ describe('untrusted input', () => {
     const outcomes = new Set<string>();
     const definition = JSON.parse(JSON.stringify(machine)) as States;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.oneof(fc.record({ in: plausibleInput }), json),
         result,
         fc.boolean(),

@@ -551,7 +551,7 @@ test('rejects arbitrary input as a link and stores nothing', async () => {
   const { server, open, decide, state } = await setup();
   const before = await state();
   await fc.assert(
-    fc.asyncProperty(fc.oneof(fc.string({ maxLength: 2048 }), fc.jsonValue()), async (link) => {
+    fc.property(fc.oneof(fc.string({ maxLength: 2048 }), fc.jsonValue()), async (link) => {
       const opened = await open(link);
       expect([400, 401]).toContain(opened.status);
       expectProblem(opened, opened.status, opened.status === 401 ? 'Unauthorized' : 'InvalidInput');

@@ -42,7 +42,7 @@ let runs = 0;
 export function testAgainstModel(getFixture: () => StoreFixture): void {
   test('matches the model for any sequence of writes and queries', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(writes, arbitraryQuery), { minLength: 1, maxLength: 12 }), async (steps) => {
+      fc.property(fc.array(fc.tuple(writes, arbitraryQuery), { minLength: 1, maxLength: 12 }), async (steps) => {
         const { store, waitForIndex } = getFixture();
         const model = createModelStore();
         const run = `run${++runs}`;

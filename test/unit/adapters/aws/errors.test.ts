@@ -34,10 +34,10 @@ describe('AWS error mapping', () => {
     expect(error.hint).not.toBe('');
   });
 
-  test('passes a MendgateError through and converts any other value', () => {
+  test('passes a MendgateError through and converts any other value', async () => {
     const original = new MendgateError('TooLarge', 'a', 'b');
     expect(mapAwsError(original, 'x')).toBe(original);
-    fc.assert(fc.property(fc.anything(), (thrown) => errorCodes[mapAwsError(thrown, 'x').code] !== undefined));
+    await fc.assert(fc.property(fc.anything(), (thrown) => errorCodes[mapAwsError(thrown, 'x').code] !== undefined));
   });
 });
 

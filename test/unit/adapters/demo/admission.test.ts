@@ -199,7 +199,7 @@ test('any patch is applied atomically or rejected with a documented error, and t
 }, async () => {
   const { executor, reader, clock, demo } = setUpDemo('demo-memory');
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom<ObjectRef>(cart, service),
       fc.array(op, { minLength: 1, maxLength: 4 }),
       async (ref, ops) => {

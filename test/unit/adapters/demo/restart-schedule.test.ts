@@ -32,8 +32,8 @@ function simulateAttempts(schedule: RestartSchedule, count: number): Attempt[] {
   return attempts;
 }
 
-test('the closed form matches the step-by-step simulation', () => {
-  fc.assert(
+test('the closed form matches the step-by-step simulation', async () => {
+  await fc.assert(
     fc.property(schedules, (schedule) => {
       const attempts = simulateAttempts(schedule, 40);
       expect(attempts.map(({ index }) => getAttempt(schedule, index))).toEqual(attempts);
@@ -45,8 +45,8 @@ test('the closed form matches the step-by-step simulation', () => {
   );
 });
 
-test('attempts are periodic in the steady state', () => {
-  fc.assert(
+test('attempts are periodic in the steady state', async () => {
+  await fc.assert(
     fc.property(
       schedules,
       fc.integer({ min: 0, max: 1e7 }),

@@ -50,7 +50,7 @@ const sequences = fc.array(fc.record({ steps, patch: fc.option(fc.constantFrom(.
 
 test('the final state does not depend on how often the cluster is read', { tags: ['slow'] }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...allScenarios), sequences, async (scenario, sequence) => {
+    fc.property(fc.constantFrom(...allScenarios), sequences, async (scenario, sequence) => {
       const [lazy, polled] = [setUpDemo(scenario), setUpDemo(scenario)];
       for (const { steps: delays, patch } of sequence) {
         for (const step of delays) {

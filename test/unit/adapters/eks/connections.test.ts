@@ -259,7 +259,7 @@ test('throws only documented errors for any EKS response', { tags: ['slow'] }, a
     }),
   );
   const documentedCodes = ['Forbidden', 'NotFound', 'Unavailable', 'Contended', 'Internal'];
-  const run = fc.asyncProperty(responses, async (overrides) => {
+  const run = fc.property(responses, async (overrides) => {
     response = overrides;
     const thrown = await open('reader', { session: 'fuzz' }).then(
       () => undefined,
@@ -270,8 +270,8 @@ test('throws only documented errors for any EKS response', { tags: ['slow'] }, a
   await fc.assert(run, { numRuns: 200 });
 });
 
-test('converts any name to a valid, distinct STS name', () => {
-  fc.assert(
+test('converts any name to a valid, distinct STS name', async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 200 }), fc.string({ maxLength: 200 }), (left, right) => {
       for (const name of [left, right]) expect(toStsName(name)).toMatch(/^[\w+=,.@-]{2,64}$/);
       expect(toStsName(left) === toStsName(right)).toBe(left === right);

@@ -118,7 +118,7 @@ test('an invalid secret throws InvalidInput without quoting its content', async 
     arbitraryText,
     arbitraryUser.map((user) => kubeconfig({ user: { ...user, password: 'hunter2' } })),
   );
-  const run = fc.asyncProperty(texts, async (text) => {
+  const run = fc.property(texts, async (text) => {
     const { clusters } = createClusters({ 'cluster.metal.reader': text });
     const thrown: unknown = await clusters.open('on-premises', 'reader').catch((error: unknown) => error);
     if (!(thrown instanceof Error)) return;

@@ -13,9 +13,9 @@ test('a cursor round-trips', () => {
   expect(decodeCursor(encodeCursor(item))).toEqual({ order: '2026', pk: 'p é', sk: '😀' });
 });
 
-test('an invalid cursor throws InvalidInput', () => {
+test('an invalid cursor throws InvalidInput', async () => {
   const encoded = fc.json().map((json) => Buffer.from(json).toString('base64url'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), encoded), (cursor) => {
       try {
         decodeCursor(cursor);

@@ -105,8 +105,8 @@ test('allows toString as a ConfigMap key', () => {
   });
 });
 
-test('arbitrary bytes produce only valid objects or reported problems', () => {
-  fc.assert(
+test('arbitrary bytes produce only valid objects or reported problems', async () => {
+  await fc.assert(
     fc.property(name, content, (file, bytes) => {
       const { groups, problems } = parseSnapshotFile(file, bytes);
       for (const group of groups)
@@ -118,7 +118,7 @@ test('arbitrary bytes produce only valid objects or reported problems', () => {
 });
 
 test('every read of an arbitrary directory succeeds or throws Unavailable', async () => {
-  const run = fc.asyncProperty(fc.dictionary(path, content, { maxKeys: 6, noNullPrototype: true }), async (files) => {
+  const run = fc.property(fc.dictionary(path, content, { maxKeys: 6, noNullPrototype: true }), async (files) => {
     const dir = await mkdtemp(join(tmpdir(), 'mendgate-fuzz-'));
     try {
       for (const [path, bytes] of Object.entries(files)) {

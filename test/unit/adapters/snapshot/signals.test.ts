@@ -64,7 +64,7 @@ describe('parseSignalRows', () => {
     expect(parseSignalRows('changes', [change])?.items).toEqual([{ ...change, at: '2026-03-03T09:00:00.000Z' }]);
   });
 
-  test('returns valid, serializable items for any input', () => {
+  test('returns valid, serializable items for any input', async () => {
     const row = fc.record(
       {
         name: fc.oneof(fc.string(), fc.jsonValue()),
@@ -76,7 +76,7 @@ describe('parseSignalRows', () => {
       },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...SignalType.options),
         fc.oneof(fc.jsonValue(), fc.array(row)),

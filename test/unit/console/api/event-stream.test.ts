@@ -177,7 +177,7 @@ describe('connectEventStream', () => {
   });
 });
 
-test('the frame parser never throws and rejects oversized frames', () => {
-  fc.assert(fc.property(fc.oneof(fc.string(), fc.json(), fc.anything()), (data) => void parseStreamEvent(data)));
+test('the frame parser never throws and rejects oversized frames', async () => {
+  await fc.assert(fc.property(fc.oneof(fc.string(), fc.json(), fc.anything()), (data) => void parseStreamEvent(data)));
   expect(parseStreamEvent(JSON.stringify({ ...frame, subject: 'x'.repeat(5000) }))).toBeUndefined();
 });

@@ -24,7 +24,7 @@ test.each([
   expect(isSafeReturnPath(path)).toBe(false);
 });
 
-test('never accepts a path that resolves to another origin', () => {
+test('never accepts a path that resolves to another origin', async () => {
   const origin = 'https://mendgate.example.com';
   const piece = fc.constantFrom(
     '/',
@@ -41,7 +41,7 @@ test('never accepts a path that resolves to another origin', () => {
     '%2f',
     '\t',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

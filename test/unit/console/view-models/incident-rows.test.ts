@@ -103,14 +103,14 @@ describe('selectRows', () => {
 });
 
 describe('URL parameters', () => {
-  test('round-trip the filter and sort order', () => {
+  test('round-trip the filter and sort order', async () => {
     const filter = fc.record({
       text: fc.string({ maxLength: 200 }),
       status: fc.constantFrom('all', 'active', 'waiting', 'closed'),
       severity: fc.constantFrom('all', 'low', 'critical'),
       cluster: fc.constantFrom(undefined, 'all', 'prod'),
     }) as fc.Arbitrary<typeof noFilter>;
-    fc.assert(
+    await fc.assert(
       fc.property(filter, fc.constantFrom(...sortOrders), (selected, sorting) => {
         const params = new URLSearchParams(new URLSearchParams(toSearchParams(selected, sorting)).toString());
         expect(parseSortOrder(params)).toBe(sorting);

@@ -27,8 +27,8 @@ describe('toDisplayLine', () => {
     expect(line).toBe(`${'x'.repeat(100)}…`);
   });
 
-  test('always returns one line within the limit and without control characters', () => {
-    fc.assert(
+  test('always returns one line within the limit and without control characters', async () => {
+    await fc.assert(
       fc.property(hostile, fc.integer({ min: 1, max: 50 }), (text, maxLength) => {
         const line = toDisplayLine(text, maxLength);
         expect(hasControlCharacters(line) || line.includes('\n')).toBe(false);
@@ -48,8 +48,8 @@ describe('toDisplayText', () => {
     expect(toDisplayText('ab😀', 3)).toEqual({ text: 'ab', omitted: 2 });
   });
 
-  test('keeps line breaks and removes other control characters', () => {
-    fc.assert(
+  test('keeps line breaks and removes other control characters', async () => {
+    await fc.assert(
       fc.property(hostile, (text) => {
         const result = toDisplayText(text, 1000);
         expect(hasControlCharacters(result.text)).toBe(false);

@@ -22,8 +22,8 @@ const json = fc.letrec((tie) => ({
   ),
 })).value;
 
-test('matches a full copy and does not mutate its input', () => {
-  fc.assert(
+test('matches a full copy and does not mutate its input', async () => {
+  await fc.assert(
     fc.property(json, (value) => {
       const text = JSON.stringify(value);
       expect(JSON.stringify(upper(value))).toBe(JSON.stringify(upperByCopying(value)));
@@ -46,10 +46,10 @@ test('omits fields and preserves the order of the rest', () => {
   expect(JSON.stringify(omitB({ c: 1, b: 2, a: 3 }))).toBe('{"c":1,"a":3}');
 });
 
-test("the Json schema accepts and returns the same values as zod's own", () => {
+test("the Json schema accepts and returns the same values as zod's own", async () => {
   const [actual, expected] = [z.object({ value: Json }), z.object({ value: z.json() })];
   const value = fc.oneof(fc.jsonValue(), fc.anything({ withDate: true, withMap: true, withSparseArray: true }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ value }, { requiredKeys: [] }), (input) => {
       expect(actual.safeParse(input).data).toEqual(expected.safeParse(input).data);
     }),

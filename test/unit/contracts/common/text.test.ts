@@ -12,8 +12,8 @@ const text = fc.oneof(
     .map((parts) => parts.join('')),
 );
 
-test('the fast path for printable ASCII matches the slow path', () => {
-  fc.assert(
+test('the fast path for printable ASCII matches the slow path', async () => {
+  await fc.assert(
     fc.property(text, fc.nat(50), (input, maxLength) => {
       // A trailing control character forces the slow path. It becomes a space and is trimmed.
       const viaSlowPath = (clean: typeof normalizeLine) =>

@@ -36,13 +36,13 @@ describe('stream events', () => {
     });
   });
 
-  test('round-trip for any entry and stay under 2 KB', () => {
+  test('round-trip for any entry and stay under 2 KB', async () => {
     const entries = fc.record({
       event: fc.constantFrom(...EventName.options),
       seq: fc.integer({ min: 1, max: 9_999_999_999 }),
       subject: fc.string({ unit: 'binary', maxLength: 2000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (overrides) => {
         const frame = serializeStreamEvent(buildEntry(overrides));
         expect(Buffer.byteLength(frame)).toBeLessThan(2048);
@@ -73,8 +73,8 @@ describe('stream events', () => {
     ],
   ])('reject %s', (_, data) => expect(parseStreamEvent(data)).toBeUndefined());
 
-  test('never throw while parsing', () => {
-    fc.assert(
+  test('never throw while parsing', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.anything(), fc.json(), fc.string()), (data) => {
         const parsed = parseStreamEvent(data);
         if (parsed !== undefined) expect(StreamEvent.parse(parsed)).toEqual(parsed);

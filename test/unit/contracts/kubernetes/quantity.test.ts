@@ -46,8 +46,8 @@ describe('parseQuantity', () => {
     expect(parseQuantity(text)).toBeUndefined();
   });
 
-  test('returns a quantity or undefined for any input', () => {
-    fc.assert(
+  test('returns a quantity or undefined for any input', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.anything()), (text) => {
         const quantity = parseQuantity(text);
         return quantity === undefined || typeof quantity === 'bigint';
@@ -55,7 +55,7 @@ describe('parseQuantity', () => {
     );
   });
 
-  test('parses integers with a suffix exactly', () => {
+  test('parses integers with a suffix exactly', async () => {
     const scales = {
       Ki: 2n ** 10n,
       Mi: 2n ** 20n,
@@ -65,7 +65,7 @@ describe('parseQuantity', () => {
       M: 10n ** 6n,
       G: 10n ** 9n,
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt(0n, 10n ** 12n), fc.constantFrom(...Object.entries(scales)), (count, [suffix, scale]) => {
         expect(parseQuantity(`${count}${suffix}`)).toBe(bytes(count * scale));
       }),

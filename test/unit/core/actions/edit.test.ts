@@ -46,8 +46,8 @@ function dropEmptyMaps(object: KubeObject): KubeObject {
   return copy;
 }
 
-test('the diff of any two templates can be applied and rolled back', { tags: ['slow'] }, () => {
-  fc.assert(
+test('the diff of any two templates can be applied and rolled back', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(template, template, (from, to) => {
       const changes = diffFields(['spec', 'template'], from, to);
       if (isJsonEqual(from, to)) return expect(changes).toEqual([]);

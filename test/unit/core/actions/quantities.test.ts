@@ -19,8 +19,8 @@ describe('formatMemoryLimit', () => {
     expect(formatMemoryLimit(multiplyQuantity(parseQuantity(limit) ?? 0n, factor), 'up')).toBe(expected);
   });
 
-  test('rounds in the requested direction and is idempotent', () => {
-    fc.assert(
+  test('rounds in the requested direction and is idempotent', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(2n ** 20n, 2n ** 46n), (size) => {
         const up = formatMemoryLimit(bytes(size), 'up');
         const down = formatMemoryLimit(bytes(size), 'down');

@@ -136,9 +136,9 @@ test('requires an exact topic ARN match', () => {
   expect(parseMessage(snsPayload, { topics: ['x', topic] })).toBeDefined();
 });
 
-test('returns a valid SNS message or undefined for any body', () => {
+test('returns a valid SNS message or undefined for any body', async () => {
   const bytes = readPayload('cloudwatch', 'sns-alarm');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.uint8Array({ maxLength: 2000 }),

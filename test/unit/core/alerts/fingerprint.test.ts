@@ -13,8 +13,8 @@ const labels = fc
   .map((generated) => ({ alertname: 'Generated', ...generated }));
 
 describe('computeFingerprint', () => {
-  test('ignores label order, times, text and status', () => {
-    fc.assert(
+  test('ignores label order, times, text and status', async () => {
+    await fc.assert(
       fc.property(labels, fc.string(), fc.integer({ min: 0, max: 1e12 }), (generated, text, millis) => {
         const startsAt = new Date(millis).toISOString();
         const reordered = Object.fromEntries(Object.entries(generated).reverse());
@@ -113,9 +113,9 @@ describe('getCorrelationKey', () => {
     expect(getKey(first)).not.toBe(getKey(other));
   });
 
-  test('always has three segments that decode to the inputs', () => {
+  test('always has three segments that decode to the inputs', async () => {
     const part = fc.string({ unit: fc.constantFrom('a', '/', '%', '2', 'F'), minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(part, part, part, (cluster, namespace, workload) => {
         const parts = getCorrelationKey(cluster, {
           ...base,

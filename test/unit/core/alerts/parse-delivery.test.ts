@@ -241,8 +241,8 @@ describe('fuzzing yields only documented errors or valid results', () => {
     listPayloads(sourceId).map((name) => ({ sourceId, bytes: readPayload(sourceId, name) })),
   );
 
-  test('arbitrary bytes under arbitrary content types', () => {
-    fc.assert(
+  test('arbitrary bytes under arbitrary content types', async () => {
+    await fc.assert(
       fc.property(
         source,
         fc.uint8Array({ maxLength: 300 }),
@@ -253,8 +253,8 @@ describe('fuzzing yields only documented errors or valid results', () => {
     );
   });
 
-  test('arbitrary JSON', { tags: ['slow'] }, () => {
-    fc.assert(
+  test('arbitrary JSON', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(source, fc.json({ stringUnit: 'binary', maxDepth: 6 }), (sourceId, text) =>
         assertInvariants(sourceId, new TextEncoder().encode(text)),
       ),
@@ -262,9 +262,9 @@ describe('fuzzing yields only documented errors or valid results', () => {
     );
   });
 
-  test('real payloads with bytes inserted or removed', () => {
+  test('real payloads with bytes inserted or removed', async () => {
     const edit = fc.record({ at: fc.nat(), remove: fc.nat(40), insert: fc.uint8Array({ maxLength: 8 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...samples), fc.array(edit, { maxLength: 4 }), ({ sourceId, bytes }, edits) => {
         let mutated = [...bytes.subarray(0, 6000)];
         for (const { at: index, remove, insert } of edits)
@@ -288,7 +288,7 @@ describe('fuzzing yields only documented errors or valid results', () => {
     }
   });
 
-  test('real payloads with one value replaced at random', { tags: ['slow'] }, () => {
+  test('real payloads with one value replaced at random', { tags: ['slow'] }, async () => {
     const anything = fc.oneof(
       fc.jsonValue({ stringUnit: 'binary' }),
       utf16String(1000, 3000),
@@ -296,7 +296,7 @@ describe('fuzzing yields only documented errors or valid results', () => {
       fc.dictionary(utf16String(0, 6), utf16String(0, 6)),
       fc.constantFrom('\ud800', '\u0000', '__proto__', { __proto__: null }, [], {}, -0, 1e308),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...samples), fc.nat(), anything, ({ sourceId, bytes }, position, value) => {
         const body: unknown = JSON.parse(new TextDecoder().decode(bytes));
         const setters = listSetters(body);

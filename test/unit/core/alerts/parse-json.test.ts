@@ -80,9 +80,9 @@ describe('valid input', () => {
     expect({}).not.toHaveProperty('polluted');
   });
 
-  test('matches JSON.parse for any JSON within the limits', () => {
+  test('matches JSON.parse for any JSON within the limits', async () => {
     const highLimits = { bytes: 1e6, depth: 100, nodes: 1e5 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json({ stringUnit: 'grapheme' }), fc.nat(3), (text, indent) => {
         // __proto__ is dropped on purpose and tested above.
         fc.pre(!text.includes('__proto__'));
@@ -96,8 +96,8 @@ describe('valid input', () => {
   const utf16String = fc
     .array(fc.oneof(fc.integer({ min: 0xd7f0, max: 0xe010 }), fc.nat(0xffff)), { maxLength: 8 })
     .map((codes) => String.fromCharCode(...codes));
-  test('every result can be canonicalized (RFC 8785)', () => {
-    fc.assert(
+  test('every result can be canonicalized (RFC 8785)', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(utf16String, utf16String), (texts) => {
         // JSON.stringify escapes lone surrogates, which is the only way to send them in UTF-8.
         const text = JSON.stringify(texts);

@@ -30,7 +30,7 @@ function isOpen({ days, from, to }: { days: number[]; from: string; to: string }
   return (days.includes(day) && from <= clock) || (days.includes((day + 6) % 7) && clock < to);
 }
 
-test('a weekly silence suppresses the alerts that it matches only at its times', () => {
+test('a weekly silence suppresses the alerts that it matches only at its times', async () => {
   const property = fc.property(fc.array(window, { maxLength: 3 }), labels, instant, (windows, labels, at) => {
     const matches = (entries: object) =>
       Object.entries(entries).every(([name, text]) => Reflect.get(labels, name) === text);
@@ -51,11 +51,11 @@ test('a weekly silence suppresses the alerts that it matches only at its times',
     expect(found?.reason).toEqual(expected && expect.stringContaining(expected.name));
     if (found) expect(isReleasable({ ...found, alert })).toBe(true);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });
 
-test('weekly times are parsed as they are printed', () => {
-  fc.assert(fc.property(weekly, (times) => void expect(parseWeekly(formatWeekly(times))).toEqual(times)));
+test('weekly times are parsed as they are printed', async () => {
+  await fc.assert(fc.property(weekly, (times) => void expect(parseWeekly(formatWeekly(times))).toEqual(times)));
 });
 
 test.for(['', 'Sun', 'Someday 02:00-04:00', 'Mon-Fri 02:00-04:00', 'Sun 25:00-04:00', 'Sun 02:00-04:00 CET'])(

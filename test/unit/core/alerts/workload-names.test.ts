@@ -53,7 +53,7 @@ test('stripPodSuffix removes only unambiguous suffixes', () => {
   expect(stripPodSuffix('cart-7d9c6b5f4-x2x8k')).toBe('cart');
 });
 
-test('recovers any Deployment name from its pod names', () => {
+test('recovers any Deployment name from its pod names', async () => {
   const letters = [...'bcdfghjklmnpqrstvwxz2456789'];
   const suffix = fc.array(fc.constantFrom(...letters), { minLength: 5, maxLength: 5 }).map((chars) => chars.join(''));
   // Kubernetes encodes a decimal 32-bit number by taking each digit's character code modulo 27.
@@ -61,7 +61,7 @@ test('recovers any Deployment name from its pod names', () => {
     .integer({ min: 100_000, max: 4_294_967_295 })
     .map((sum) => [...String(sum)].map((digit) => letters[digit.charCodeAt(0) % 27]).join(''));
   const name = fc.stringMatching(/^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/);
-  fc.assert(
+  await fc.assert(
     fc.property(name, hash, suffix, (deployment, template, random) => {
       expect(inferWorkloadName(`${deployment}-${template}-${random}`)).toBe(deployment);
     }),

@@ -147,12 +147,12 @@ describe('applyDecision rejects', () => {
     },
   );
 
-  test('every attempt to approve with too few distinct users', () => {
+  test('every attempt to approve with too few distinct users', async () => {
     const vote = fc.record({
       by: fc.constantFrom('ada', 'bob', 'cy'),
       verdict: fc.constantFrom('approved', 'rejected'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 3 }), fc.array(vote, { maxLength: 8 }), (needed, votes) => {
         let current = buildApprovalRequest({ requiredApprovals: needed });
         const approvers = new Set<string>();
@@ -178,8 +178,8 @@ describe('applyDecision rejects', () => {
   });
 });
 
-test('a short code is deterministic and has five unambiguous characters', () => {
-  fc.assert(
+test('a short code is deterministic and has five unambiguous characters', async () => {
+  await fc.assert(
     fc.property(fc.string(), (id) => {
       expect(deriveShortCode(id)).toMatch(/^[b-df-hjkmnp-tv-xz2-9]{5}$/);
       expect(deriveShortCode(id)).toBe(deriveShortCode(id));

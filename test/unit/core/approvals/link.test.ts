@@ -30,8 +30,8 @@ const anyLink: fc.Arbitrary<ApprovalLink> = fc.record({
   nonce: hex(32),
 });
 
-test('a signed link is valid until its expiry time', () => {
-  fc.assert(
+test('a signed link is valid until its expiry time', async () => {
+  await fc.assert(
     fc.property(anyLink, fc.string({ minLength: 16, maxLength: 64 }), (payload, key) => {
       const signed = signApprovalLink(payload, key);
       expect(parseApprovalLink(signed, [key], addSeconds(payload.expiresAt, -0.001))).toEqual({
@@ -90,14 +90,14 @@ describe('parseApprovalLink', () => {
       expect(parseApprovalLink(text, keys, now)).toEqual({ is: 'forged' });
   });
 
-  test('never throws on arbitrary input', () => {
+  test('never throws on arbitrary input', async () => {
     const any = fc.oneof(
       fc.string(),
       fc.base64String().map((rest) => `1.${rest}`),
       fc.uint8Array({ maxLength: 400 }).map((bytes) => `1.${Buffer.from(bytes).toString('base64url')}`),
       fc.string({ unit: 'binary' }).map((rest) => `1.${rest}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(any, fc.array(fc.string(), { maxLength: 2 }), (text, keys) => {
         expect(parseApprovalLink(text, keys, now)).toEqual({ is: 'forged' });
       }),

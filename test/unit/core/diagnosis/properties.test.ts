@@ -107,8 +107,8 @@ describe('arbitrary cluster data', () => {
     fc.string({ unit: 'binary', maxLength: 300 }),
   );
 
-  test('analysis, follow-up planning and revalidation never throw and return valid results', () => {
-    fc.assert(
+  test('analysis, follow-up planning and revalidation never throw and return valid results', async () => {
+    await fc.assert(
       fc.property(arbitraryInput, fc.boolean(), ([objects, text], all) => {
         const record = toRecord(all ? [...objects, ...validObjects] : objects, text);
         const result = diagnose(record, shop);
@@ -143,8 +143,8 @@ describe('arbitrary cluster data', () => {
     expect(Diagnosis.safeParse(toDiagnosis(diagnose(toRecord(objects, ''), shop))).error).toBeUndefined();
   });
 
-  test('object order does not affect the output', () => {
-    fc.assert(
+  test('object order does not affect the output', async () => {
+    await fc.assert(
       fc.property(arbitraryInput, fc.nat(), ([objects, text], seed) => {
         const original = [...objects, ...validObjects];
         const shuffled = original

@@ -4,9 +4,9 @@ import { chunkSections } from '../../../../src/core/knowledge/chunking.ts';
 
 const countTokens = (text: string): number => text.match(/[A-Za-z]{1,8}|\d{1,3}|\S/gu)?.length ?? 0;
 
-test('chunks stay within the limit, overlap as configured and lose nothing', () => {
+test('chunks stay within the limit, overlap as configured and lose nothing', async () => {
   const separators = fc.array(fc.constantFrom(' ', '\n', '\n\n'), { minLength: 1, maxLength: 900, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(separators, fc.integer({ min: 31, max: 360 }), fc.nat(30), (gaps, maxTokens, overlapTokens) => {
       const text = gaps.map((gap, index) => `${index}${gap}`).join('');
       const chunks = chunkSections([{ title: '', text }], { maxTokens, overlapTokens });

@@ -187,10 +187,10 @@ describe('untrusted text', () => {
     }
   });
 
-  test('never changes the structure or exceeds the size limit', () => {
+  test('never changes the structure or exceeds the size limit', async () => {
     const line = fc.string({ unit: 'binary', maxLength: 3000 });
     const plain = renderRequestEmail(...buildWith('a', 'b', 'c'), url);
-    fc.assert(
+    await fc.assert(
       fc.property(line, line, line, (a, b, c) => {
         const { text, html, subject } = renderRequestEmail(...buildWith(a, b, c), url);
         expect(text.split('\n')).toHaveLength(plain.text.split('\n').length);

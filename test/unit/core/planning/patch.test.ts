@@ -221,8 +221,8 @@ const cases = fc
   .filter(({ changes }) => changes.length > 0);
 
 describe('for any object and any changes', () => {
-  test('the patch writes only the changes and the inverse restores the object', () => {
-    fc.assert(
+  test('the patch writes only the changes and the inverse restores the object', async () => {
+    await fc.assert(
       fc.property(cases, ({ object, changes }) => {
         const operation = buildPatchStep(object, changes, { source: 'state' });
         const after = tryPatch(object, operation.patch) as KubeObject;
@@ -238,8 +238,8 @@ describe('for any object and any changes', () => {
     );
   });
 
-  test('a patch cannot be applied twice', () => {
-    fc.assert(
+  test('a patch cannot be applied twice', async () => {
+    await fc.assert(
       fc.property(cases, ({ object, changes }) => {
         const operation = buildPatchStep(object, changes, { source: 'state' });
         const once = tryPatch(object, operation.patch) as KubeObject;
@@ -251,8 +251,8 @@ describe('for any object and any changes', () => {
     );
   });
 
-  test('a rollback never overwrites an external edit', () => {
-    fc.assert(
+  test('a rollback never overwrites an external edit', async () => {
+    await fc.assert(
       fc.property(cases, fc.nat(), ({ object, changes }, pick) => {
         const operation = buildPatchStep(object, changes, { source: 'state' });
         const after = tryPatch(object, operation.patch) as KubeObject;

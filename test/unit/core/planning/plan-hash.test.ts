@@ -45,10 +45,10 @@ function mutateAt(from: Plan, path: readonly (string | number)[]): Plan {
 }
 
 describe('computePlanHash', () => {
-  test('is 64 hex digits and the same for any order of keys', () => {
+  test('is 64 hex digits and the same for any order of keys', async () => {
     expect(hashPlan(base)).toMatch(/^[0-9a-f]{64}$/);
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.double({ min: 0, max: 1, noNaN: true })), (stream) => {
+    await fc.assert(
+      fc.property(fc.iterator(fc.double({ min: 0, max: 1, noNaN: true })), (stream) => {
         const order = () => stream.next().value ?? 0;
         expect(hashPlan(shuffleKeys(base as unknown as Json, order) as unknown as Plan)).toBe(hashPlan(base));
       }),

@@ -42,7 +42,7 @@ function release([earlier]: KubeObject[], objects: KubeObject[], verdict: Partia
 const web = (container: Fields) => workload('web', [{ container, pods: ['crashing'] }]);
 const script = (...lines: string[]) => [object('ConfigMap', 'web', { data: { 'start.sh': `${lines.join('\n')}\n` } })];
 
-test('the revert of a release or of its blamed part reads the same whoever proposes it, and with whichever action', () => {
+test('the revert of a release or of its blamed part reads the same whoever proposes it, and with whichever action', async () => {
   const settings = fc.subarray(['DB_HOST', 'JAVA_OPTS', 'MODE', 'POOL_SIZE', 'RETENTION_DAYS'], { minLength: 1 });
   const reverts = settings.chain((all) => fc.tuple(fc.constant(all), fc.subarray(all, { minLength: 1 })));
   const reasons = fc.constantFrom('named', 'failing', 'onset');
@@ -68,7 +68,7 @@ test('the revert of a release or of its blamed part reads the same whoever propo
         read('submitter', 'workload.set-env', { container: 'app', name: chosen[0], replace: '8', value: '4' }),
       ).toEqual(byRules);
   });
-  fc.assert(readsTheSame, { numRuns: 20 });
+  await fc.assert(readsTheSame, { numRuns: 20 });
 });
 
 test('a revert says which variables and which lines of a file no evidence blames', () => {

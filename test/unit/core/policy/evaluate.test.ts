@@ -138,7 +138,7 @@ const arbitraryFacts: fc.Arbitrary<PolicyFacts> = fc.record({
 });
 
 describe('for any policy and any facts', () => {
-  test('band names do not affect the decision', () => {
+  test('band names do not affect the decision', async () => {
     const renamed = (document: Policy): Policy => {
       const renameBand = (band: string) => `${{ AUTO: 'REVIEW', PROPOSE: 'green', REVIEW: 'AUTO' }[band]}`;
       return {
@@ -148,7 +148,7 @@ describe('for any policy and any facts', () => {
         defaultBand: renameBand(document.defaultBand),
       };
     };
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryPolicy, arbitraryFacts, (document, input) => {
         const before = evaluatePolicy(Policy.parse(document), input, by);
         const after = evaluatePolicy(Policy.parse(renamed(document)), input, by);
@@ -161,8 +161,8 @@ describe('for any policy and any facts', () => {
     );
   });
 
-  test('auto-approval needs both flags, a successful dry run and any required rollback', () => {
-    fc.assert(
+  test('auto-approval needs both flags, a successful dry run and any required rollback', async () => {
+    await fc.assert(
       fc.property(arbitraryPolicy, arbitraryFacts, (document, input) => {
         const conditions = document.conditions.map((rule) => ({ ...rule, mayBeWaived: true }));
         const { verdict, flags: bandFlags } = evaluatePolicy({ ...document, conditions }, input, by);
@@ -175,9 +175,9 @@ describe('for any policy and any facts', () => {
     );
   });
 
-  test('pickStricterDecision never returns the more permissive decision', () => {
+  test('pickStricterDecision never returns the more permissive decision', async () => {
     const rank = { allow: 0, needs_approval: 1, suggest: 2, refuse: 3 };
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryPolicy, arbitraryPolicy, arbitraryFacts, (first, second, input) => {
         const a = evaluatePolicy(first, input, by);
         const b = evaluatePolicy(second, input, { ...by, version: 8 });

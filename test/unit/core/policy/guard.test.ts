@@ -136,9 +136,9 @@ test.each(['$(date)', '$[1]', '<(date)'])('refuses a script with more than 64 su
   expect(endWith(65)).toMatchObject({ verdict: 'refuse', rule: 'too-complex' });
 });
 
-test('a destructive first line is refused whatever follows it', () => {
+test('a destructive first line is refused whatever follows it', async () => {
   const word = fc.constantFrom(...readCommands('review').flatMap((command) => command.split(' ')));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word), (words) => guard({ command: `reboot\n${words.join(' ')}` }).verdict === 'refuse'),
   );
 });

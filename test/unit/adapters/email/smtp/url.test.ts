@@ -46,9 +46,9 @@ describe('invalid URLs', () => {
     expect(error?.message + (error?.hint ?? '')).not.toContain('secret-word');
   });
 
-  test('throws only InvalidInput and never accepts a password', () => {
+  test('throws only InvalidInput and never accepts a password', async () => {
     const part = fc.oneof(fc.string({ maxLength: 12 }), fc.constantFrom('@', ':', '/', '?tls=off', 'localhost', '587'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('smtp://', 'smtps://', ''), fc.array(part, { maxLength: 6 }), (scheme, parts) => {
         const address = scheme + parts.join('');
         const error = getParseError(address);

@@ -290,7 +290,7 @@ test('throws only documented errors for any message', { tags: ['slow'] }, async 
   const topics = createTopics(sns);
   const base = sns.message();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...Object.keys(base), 'Subject', 'Token', 'SubscribeURL'),
       fc.oneof(fc.string({ unit: 'binary' }), fc.webUrl(), fc.base64String(), fc.anything()),
       async (field, value) => {

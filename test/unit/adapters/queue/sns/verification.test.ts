@@ -45,9 +45,9 @@ const piece = fc.constantFrom(
 );
 const ambiguousText = fc.array(piece, { maxLength: 16 }).map((pieces) => pieces.join('\n'));
 
-test('no two valid messages have the same string to sign', () => {
+test('no two valid messages have the same string to sign', async () => {
   let interpretationCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       ambiguousText,
       fc.option(fc.constantFrom('x', 'Timestamp', id)),

@@ -327,14 +327,14 @@ const names = fc
   .array(fc.oneof(fc.constantFrom(...words), fc.stringMatching(/^[b-h]{1,8}$/)), { minLength: 1, maxLength: 2 })
   .map((parts) => parts.join('.'));
 
-test.for(Object.entries(places))('no name makes a new value routine in %s', ([, build]) => {
+test.for(Object.entries(places))('no name makes a new value routine in %s', async ([, build]) => {
   const isNeverRoutine = fc.property(names, fc.constantFrom(...ValueSource.options), (name, source) => {
     const { refusals, warnings } = checkSafety(build(name, source));
     if (refusals.length > 0) return;
     expect(summarizeSafety({ warnings }).level).not.toBe('routine');
     expect(isTrusted(source) || warnings.some((item) => item.needsConfirmation)).toBe(true);
   });
-  fc.assert(isNeverRoutine, { numRuns: 25 });
+  await fc.assert(isNeverRoutine, { numRuns: 25 });
 });
 
 test.each<ValueSource>(['history', 'earlier'])(

@@ -126,17 +126,15 @@ const targets = [
   { kind: 'Deployment', namespace: 'shop', name: 'web' },
   { kind: 'Service', namespace: 'shop', name: 'front' },
 ];
-const calls = actions
-  .filter(({ id }) => !isRevertAction(id))
-  .flatMap(({ id, params }) => {
-    const values = generate(z.toJSONSchema(params, { io: 'input', unrepresentable: 'any' }));
-    const distinct = new Map(
-      fc.sample(values, { numRuns: 40, seed: 1 }).map((value) => [JSON.stringify(value), value]),
-    );
-    return [...distinct.values()].flatMap((value) =>
-      targets.map((target) => ({ action: id, params: value as Record<string, Json>, target })),
-    );
-  });
+async function sampleCalls({ id, params }: (typeof actions)[number]) {
+  const values = generate(z.toJSONSchema(params, { io: 'input', unrepresentable: 'any' }));
+  const samples = await fc.sample(values, { numRuns: 40, seed: 1 });
+  const distinct = new Map(samples.map((value) => [JSON.stringify(value), value]));
+  return [...distinct.values()].flatMap((value) =>
+    targets.map((target) => ({ action: id, params: value as Record<string, Json>, target })),
+  );
+}
+const calls = (await Promise.all(actions.filter(({ id }) => !isRevertAction(id)).map(sampleCalls))).flat();
 
 /** Earlier states of the Deployment. Random fields would never match an object, so its differences from these are used. */
 const earlierStates = [

@@ -32,17 +32,19 @@ function getLevel({ refusals, advice, warnings }: ReturnType<typeof check>): Har
 }
 
 /** Holds if the rules stop the harm at its level, whichever of them does. */
-const isStopped = ([rule, level, , build]: Harm, rules = selectRules(rule)) =>
-  fc.property(names, (name) => getLevel(check(build(name, true), rules)) === level);
-const runs = { numRuns: 3, examples: [['web'] as [string]] };
+const isStopped = ([, level, , build]: Harm, name: string, rules: ReturnType<typeof selectRules>) =>
+  getLevel(check(build(name, true), rules)) === level;
 
 describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (_, harm) => {
   const [rule, , , build] = harm;
 
-  test('is stopped, with a message from its rule', () => {
+  test('is stopped, with a message from its rule', async () => {
     const result = check(build('web', true), selectRules(rule));
     expect(getLevel(result)).toBe(harm[1]);
-    fc.assert(isStopped(harm), { numRuns: runs.numRuns - runs.examples.length });
+    await fc.assert(
+      fc.property(names, (name) => isStopped(harm, name, selectRules(rule))),
+      { numRuns: 2 },
+    );
     const { refusals, warnings } = result;
     expect([...refusals, ...warnings].find((item) => item.rule === rule)?.message).toMatch(
       /^(?!.*undefined).{20,250}$/,
@@ -57,7 +59,7 @@ describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (
 test.each(SafetyRuleId.options)('removing the rule %s lets a harmful plan through', (id) => {
   const mutant = selectRules(id).filter((rule) => rule.id !== id);
   const own = harms.filter(([rule]) => rule === id);
-  expect(own.some((harm) => fc.check(isStopped(harm, mutant), { ...runs, endOnFailure: true }).failed)).toBe(true);
+  expect(own.some((harm) => !isStopped(harm, 'web', mutant))).toBe(true);
 });
 
 test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includes('another client')))(

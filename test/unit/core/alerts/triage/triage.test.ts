@@ -213,8 +213,8 @@ describe('for arbitrary alerts', () => {
     )
     .map((input) => Alert.parse(input));
 
-  test('the result matches the schema and length limits', () => {
-    fc.assert(
+  test('the result matches the schema and length limits', async () => {
+    await fc.assert(
       fc.property(fc.array(alert, { maxLength: 12 }), (alerts) => {
         const result = triageAlerts(alerts, settings);
         expect(Triage.parse(result)).toEqual(result);
@@ -228,8 +228,8 @@ describe('for arbitrary alerts', () => {
     );
   });
 
-  test('the result does not depend on alert order', () => {
-    fc.assert(
+  test('the result does not depend on alert order', async () => {
+    await fc.assert(
       fc.property(fc.array(alert, { maxLength: 8 }), (alerts) => {
         const pick = ({ actionable, reasons, severity, category, confidence, affectedServices }: Triage) => ({
           actionable,

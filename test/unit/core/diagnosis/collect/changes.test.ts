@@ -54,11 +54,11 @@ describe('extractChanges', () => {
     ['an object without managed fields', deployment(undefined)],
   ])('ignores %s', (_, object) => expect(extractChanges(object, collectedAt)).toEqual([]));
 
-  test('returns valid changes for arbitrary managed fields', () => {
+  test('returns valid changes for arbitrary managed fields', async () => {
     const arbitraryEntries = fc.array(
       fc.record({ time: fc.constant(ago(5)), manager: fc.jsonValue(), fieldsV1: fc.jsonValue() }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryEntries, (fields) => {
         const found = extractChanges(deployment(fields), collectedAt);
         expect(Change.array().parse(found)).toEqual(found);

@@ -101,7 +101,7 @@ describe('revertFields', () => {
   const text = fc.array(fc.constantFrom('a=1\n', 'a=2\n', 'b: 1\n', '}\n', '\n', '  x\n', '[s]\n'), { maxLength: 12 });
   const orOmit = <T extends object>(key: string, part: T) => (Object.keys(part).length === 0 ? {} : { [key]: part });
 
-  it('restores any object', () => {
+  it('restores any object', async () => {
     const object = fc
       .tuple(settings, settings, fc.array(value), text, value)
       .map(([list, map, plain, lines, last]) => ({
@@ -113,7 +113,7 @@ describe('revertFields', () => {
         ...orOmit('args', plain),
         file: lines.join('') + last.replace('1', ''),
       }));
-    fc.assert(
+    await fc.assert(
       fc.property(object, object, (before, after) => {
         const fields = FieldDiff.array().parse(diffObjects(before, after));
         expect(revertFields(after, fields)).toEqual({ is: 'reverted', object: before });
@@ -122,7 +122,7 @@ describe('revertFields', () => {
     );
   });
 
-  it('keeps any later edit of another setting', () => {
+  it('keeps any later edit of another setting', async () => {
     const keys = [...'abcdefgh'];
     const toObject = (values: Record<string, string | undefined>) => {
       const entries = keys.flatMap((key) => (values[key] === undefined ? [] : [[key, values[key]] as const]));
@@ -136,7 +136,7 @@ describe('revertFields', () => {
     const initial = Object.fromEntries(keys.map((key) => [key, '0']));
     const pair = fc.shuffledSubarray(keys, { minLength: 2, maxLength: 2 });
     const optional = fc.option(value, { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(pair, optional, optional, value, ([changed = '', other = ''], old, faulty, edited) => {
         const at = (own: string | undefined, others = '0') => toObject({ ...initial, [changed]: own, [other]: others });
         expect(revert(at(old), at(faulty), at(faulty, edited))).toEqual(at(old, edited));

@@ -122,7 +122,7 @@ describe('untrusted input', () => {
     expect(extractLogSignals(log, collectedAt)).toMatchObject([{ kind: 'connection-refused', host: 'ledger' }]);
   });
 
-  test('accepts arbitrary text', () => {
+  test('accepts arbitrary text', async () => {
     const piece = fc.oneof(
       fc.string({ unit: 'binary', maxLength: 80 }),
       fc.constantFrom(
@@ -142,7 +142,7 @@ describe('untrusted input', () => {
       ),
       fc.json({ maxDepth: 3 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
         for (const signal of extractLogSignals(pieces.join(''), collectedAt)) {
           expect(signal.line.length).toBeLessThanOrEqual(300);

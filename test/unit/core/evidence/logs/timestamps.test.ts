@@ -20,9 +20,9 @@ test.each([
   expect(parseLogTimestamp(line, collectedAt)).toBe(timestamp);
 });
 
-test('returns a valid instant or undefined for any input', () => {
+test('returns a valid instant or undefined for any input', async () => {
   const digits = fc.stringMatching(/^[EIW\d: .,/[\]A-Za-z+-]{0,60}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), digits), (line) => {
       const timestamp = parseLogTimestamp(line, collectedAt);
       expect(timestamp === undefined || Instant.safeParse(timestamp).success).toBe(true);

@@ -80,9 +80,9 @@ describe('detectMetricChange', () => {
     ],
   ])('%s', (_, input, expected) => expect(describeChanges(input)).toEqual(expected));
 
-  test('returns a factor of at least 1 for any input', () => {
+  test('returns a factor of at least 1 for any input', async () => {
     const numbers = fc.array(fc.double({ noNaN: true, noDefaultInfinity: true }), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, (input) => {
         for (const metric of summarizeSeries([timeSeries('cpu_cores', { pod: 'a' }, input)], collectedAt)) {
           const { factor } = detectMetricChange(metric) ?? { factor: 1 };

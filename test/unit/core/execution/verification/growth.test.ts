@@ -37,13 +37,13 @@ describe('memory', () => {
     expect([false, true].map(measureIf)).toEqual(['good', 'pending']);
   });
 
-  test('without samples, has not recovered before a steady leak reaches the new limit', () => {
+  test('without samples, has not recovered before a steady leak reaches the new limit', async () => {
     const leak = fc.record({
       basePercent: fc.integer({ min: 0, max: 94 }),
       seconds: fc.integer({ min: 11, max: 100_000 }),
       limit: fc.integer({ min: 64, max: 1024 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(leak, ({ basePercent, seconds, limit }) => {
         const base = 0.64 * basePercent;
         const nextKill = (seconds * (limit - base)) / (64 - base);

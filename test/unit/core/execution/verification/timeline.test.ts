@@ -38,8 +38,8 @@ const forAnyTimeline = (check: (original: Measurement[], compacted: Measurement[
 const select = (timeline: Measurement[], state: Measurement['is']) => timeline.filter(({ is }) => is === state);
 const selectAfter = (timeline: Measurement[]) => selectSince(timeline, 0);
 
-test('compaction keeps to its limit, and preserves the order, the observed time and the counts on each side of the fix', () => {
-  forAnyTimeline((original, compacted, limit) => {
+test('compaction keeps to its limit, and preserves the order, the observed time and the counts on each side of the fix', async () => {
+  await forAnyTimeline((original, compacted, limit) => {
     expect(compacted.length).toBeLessThanOrEqual(limit);
     const times = compacted.flatMap(({ from, to }) => [from, to]);
     expect(times).toEqual(times.toSorted((a, b) => a - b));
@@ -51,8 +51,8 @@ test('compaction keeps to its limit, and preserves the order, the observed time 
   });
 });
 
-test('compaction never makes a period look better', () => {
-  forAnyTimeline((original, compacted) => {
+test('compaction never makes a period look better', async () => {
+  await forAnyTimeline((original, compacted) => {
     const problems = original.filter(({ is }) => is !== 'good');
     for (const good of select(compacted, 'good'))
       expect(problems.filter(({ from, to }) => from < good.to && to > good.from)).toEqual([]);

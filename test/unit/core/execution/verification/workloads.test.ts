@@ -344,8 +344,8 @@ describe('stability window and check interval', () => {
     expect(getInterval(settings, addSeconds(ranAt, 365 * 86_400))).toBe(60);
   });
 
-  test('the interval is an integer, at least the configured value, and allows at most 200 checks', () => {
-    fc.assert(
+  test('the interval is an integer, at least the configured value, and allows at most 200 checks', async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           stabilityWindowSeconds: fc.double({ min: 1, max: 21600, noNaN: true }),
@@ -560,7 +560,7 @@ test('any sequence of checks ends by the deadline and looks healthy only after a
     how: fc.constantFrom('good', 'good', 'good', 'bad', 'unreadable'),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       let second = 5;
       const sequence = steps.map(({ after, how }) => {
         second += after;

@@ -78,7 +78,7 @@ describe('a ticket', () => {
     const readOnlyStore = { ...fixture.store, write: () => expect.fail('unexpected write') };
     const other = { ...createStreamFixture(readOnlyStore), store: readOnlyStore };
     await fc.assert(
-      fc.asyncProperty(fc.option(fc.oneof(fc.string(), fc.base64String()), { nil: undefined }), async (ticket) => {
+      fc.property(fc.option(fc.oneof(fc.string(), fc.base64String()), { nil: undefined }), async (ticket) => {
         expect(await catchErrorCode(other.connect('c1', ticket))).toBe('Unauthorized');
       }),
     );
@@ -178,7 +178,7 @@ describe('client messages', () => {
   test('closes the connection on any other message', async () => {
     const fixture = createStreamFixture();
     await fc.assert(
-      fc.asyncProperty(fc.option(fc.string({ maxLength: 5000 }), { nil: undefined }), async (text) => {
+      fc.property(fc.option(fc.string({ maxLength: 5000 }), { nil: undefined }), async (text) => {
         fc.pre(text !== 'ping');
         expect(await websocketDefault.run(fixture.ports, { connection: 'c1', text })).toEqual({ closed: true });
       }),

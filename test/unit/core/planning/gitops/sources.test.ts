@@ -24,7 +24,7 @@ describe('YAML edits', () => {
     expect(setYamlValue(text, 0, path.split('.'), value)).toBe(expected);
   });
 
-  test('sets any value in any layout', () => {
+  test('sets any value in any layout', async () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const leaf = fc.constantFrom<Json>(-1, true, null, '', '1.10', 'a: b', '# c', 'x\ny\n', 'x, y', '- z');
     const nest = (inner: fc.Arbitrary<Json>) => fc.dictionary(key, fc.oneof(inner, leaf), { noNullPrototype: true });
@@ -43,7 +43,7 @@ describe('YAML edits', () => {
         expect(parse(setYamlValue(stringify(root, options), 0, path, value))).toEqual(withField(root, path, value));
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 100 });
+    await fc.assert(property, { seed: 1, numRuns: 100 });
   });
 });
 

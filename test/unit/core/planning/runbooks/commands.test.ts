@@ -17,9 +17,9 @@ const withStep = (fields: string) => expand(`name: a\ntitle: A\nconnection: c\ns
 const render = (command: object, value: string) =>
   renderCommand(RunbookCommand.parse(JSON.parse(expand(JSON.stringify(command)))), 'postgres', () => value, guard);
 
-test.each(['sh', 'bash'])('%s receives any value as literal text, in any kind of quotes', (shell) => {
+test.each(['sh', 'bash'])('%s receives any value as literal text, in any kind of quotes', async (shell) => {
   const unit = fc.constantFrom(...'\'"\\`$;&|<>(){}*?~#! é', '$(echo x)', '$&', expand('§'));
-  const values = fc.sample(fc.string({ unit, minLength: 1 }), { numRuns: 300, seed: 1 });
+  const values = await fc.sample(fc.string({ unit, minLength: 1 }), { numRuns: 300, seed: 1 });
   const template = expand(String.raw`printf '%s\n' § "§" '§' a="b§"'§'`);
   const input = values.map((value) => renderShell(template, () => value)).join('\n');
   expect(execFileSync(shell, { input }).toString()).toBe(values.map((v) => `${v}\n${v}\n${v}\na=b${v}${v}\n`).join(''));

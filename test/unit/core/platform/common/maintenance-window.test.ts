@@ -42,12 +42,12 @@ describe('getEarliestRunTime', () => {
     expect(getEarliestRunTime(windows, now)).toBe(expected);
   });
 
-  test('always returns a time inside a window within the next week', () => {
+  test('always returns a time inside a window within the next week', async () => {
     const time = fc
       .tuple(fc.nat(23), fc.nat(59))
       .map((parts) => parts.map((part) => String(part).padStart(2, '0')).join(':'));
     const window = fc.record({ days: fc.subarray([0, 1, 2, 3, 4, 5, 6], { minLength: 1 }), from: time, to: time });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(window, { minLength: 1, maxLength: 3 }), fc.nat(4_000_000_000_000), (windows, millis) => {
         const now = toInstant(millis);
         const next = getEarliestRunTime(windows, now);

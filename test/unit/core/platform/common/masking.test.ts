@@ -112,9 +112,9 @@ test.each([
   expect(maskJson({ name: 'UPSTREAM', value }).value).not.toMatch(/kqzv|decade|mango/);
 });
 
-test('masks random tokens in a path', () => {
+test('masks random tokens in a path', async () => {
   const token = fc.noBias(fc.uint8Array({ minLength: 18, maxLength: 18 }));
-  fc.assert(
+  await fc.assert(
     fc.property(token, fc.constantFrom('hex', 'base64url'), (bytes, encoding) => {
       const secret = Buffer.from(bytes).toString(encoding);
       expect(JSON.stringify(maskJson(route(`/v1/${secret}`)))).not.toContain(secret);
@@ -154,9 +154,9 @@ test('gives a masked value one pseudonym in configuration and logs, and another 
   expect(redactor.text('rejected plum7tree4ever')).toBe(`rejected ${first?.value}`);
 });
 
-test('masking again changes nothing, so a snapshot reads like the cluster', () => {
+test('masking again changes nothing, so a snapshot reads like the cluster', async () => {
   const part = fc.constantFrom(...'Blu3Falcon77 plum7tree4ever db.shop 8080 a : / @ = " , https:// \n'.split(' '), ' ');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 8 }), (parts) => {
       const masked = maskJson({ name: 'VALUE', value: parts.join('') });
       expect(maskJson(masked)).toEqual(masked);

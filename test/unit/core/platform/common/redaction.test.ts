@@ -80,8 +80,8 @@ describe('redactText', () => {
     expect(redactText(text)).toBe(text);
   });
 
-  test('is idempotent on arbitrary text and fast on adversarial text', { tags: ['slow'] }, () => {
-    fc.assert(
+  test('is idempotent on arbitrary text and fast on adversarial text', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 400 }), (text) => {
         const redacted = redactText(`${text} password=${text}`);
         expect(redactText(redacted)).toBe(redacted);
@@ -140,8 +140,8 @@ describe('variables', () => {
     ['ORDERS_DSN', 'postgres://orders-db:5432/orders'],
   ])('keeps %s=%s', (name, value) => expect(redactVariable(name, value)).toBe(value));
 
-  test('is idempotent', () => {
-    fc.assert(
+  test('is idempotent', async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.string(), (name, value) => {
         const once = redactVariable(name, value);
         expect(redactVariable(name, once)).toBe(once);
@@ -150,8 +150,8 @@ describe('variables', () => {
   });
 });
 
-test('redactJson redacts variables at any depth and changes nothing else', () => {
-  fc.assert(
+test('redactJson redacts variables at any depth and changes nothing else', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('a', 'env', 'value', 'name'), { maxLength: 8 }), (keys) => {
       const variable = { name: 'DB_PASSWORD', value: 'hunter2', more: 1 };
       const deep = keys.reduce<unknown>((inner, key) => ({ [key]: [inner, null, true] }), variable);

@@ -31,8 +31,8 @@ const findInvalidPosition = (entries: readonly unknown[]): number => {
 };
 
 describe('an unmodified chain', () => {
-  test('verifies and has consecutive sequence numbers', () => {
-    fc.assert(
+  test('verifies and has consecutive sequence numbers', async () => {
+    await fc.assert(
       fc.property(chain, (entries) => {
         expect(verifyChain(roundTrip(entries))).toEqual({
           ok: true,
@@ -44,8 +44,8 @@ describe('an unmodified chain', () => {
     );
   });
 
-  test('verifies regardless of key order', () => {
-    fc.assert(
+  test('verifies regardless of key order', async () => {
+    await fc.assert(
       fc.property(chain, (entries) => {
         const reordered = entries.map((entry) => Object.fromEntries(Object.entries(entry).reverse()));
         expect(findInvalidPosition(roundTrip(reordered as never))).toBe(0);
@@ -72,8 +72,8 @@ describe('an unmodified chain', () => {
 });
 
 describe('verifyChain reports the position of', () => {
-  test('any modified byte', () => {
-    fc.assert(
+  test('any modified byte', async () => {
+    await fc.assert(
       fc.property(chain, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), (entries, entrySeed, byteSeed, mask) => {
         const index = entrySeed % entries.length;
         const bytes = Buffer.from(JSON.stringify(entries[index]));
@@ -93,8 +93,8 @@ describe('verifyChain reports the position of', () => {
     );
   });
 
-  test('a removed, duplicated or moved entry', () => {
-    fc.assert(
+  test('a removed, duplicated or moved entry', async () => {
+    await fc.assert(
       fc.property(chain, fc.nat(), fc.nat(), (entries, seed, other) => {
         const index = seed % entries.length;
         const all = roundTrip(entries);
@@ -109,8 +109,8 @@ describe('verifyChain reports the position of', () => {
     );
   });
 
-  test('the entry after one that was modified and rehashed', () => {
-    fc.assert(
+  test('the entry after one that was modified and rehashed', async () => {
+    await fc.assert(
       fc.property(chain, fc.nat(), text, (entries, entrySeed, subject) => {
         const index = entrySeed % (entries.length - 1);
         const { hash: _, ...content } = entries[index] ?? expect.fail();
@@ -123,8 +123,8 @@ describe('verifyChain reports the position of', () => {
     );
   });
 
-  test('an entry rehashed with a different sequence number', () => {
-    fc.assert(
+  test('an entry rehashed with a different sequence number', async () => {
+    await fc.assert(
       fc.property(chain, fc.integer({ min: 1, max: 99 }), (entries, seq) => {
         fc.pre(seq !== entries.length);
         const { hash: _, ...content } = entries.at(-1) ?? expect.fail();
@@ -135,8 +135,8 @@ describe('verifyChain reports the position of', () => {
     );
   });
 
-  test('a gap in the middle or at the start', () => {
-    fc.assert(
+  test('a gap in the middle or at the start', async () => {
+    await fc.assert(
       fc.property(chain, fc.nat(), (entries, cut) => {
         const from = 1 + (cut % (entries.length - 2));
         expect(findInvalidPosition([...roundTrip(entries).slice(0, from), ...roundTrip(entries).slice(from + 1)])).toBe(
@@ -147,8 +147,8 @@ describe('verifyChain reports the position of', () => {
     );
   });
 
-  test('a correctly chained entry from another incident or tenant', () => {
-    fc.assert(
+  test('a correctly chained entry from another incident or tenant', async () => {
+    await fc.assert(
       fc.property(chain, draft, (entries, foreign) => {
         for (const other of [
           { ...scope, incident: 'another' },
@@ -166,13 +166,13 @@ describe('verifyChain reports the position of', () => {
     ['text', 'an entry'],
     ['a list', []],
     ['an empty object', {}],
-  ])('%s in place of an entry', ([, value]) => {
-    const entries = buildChain(fc.sample(draft, { numRuns: 3, seed: 7 }));
+  ])('%s in place of an entry', async ([, value]) => {
+    const entries = buildChain(await fc.sample(draft, { numRuns: 3, seed: 7 }));
     expect(findInvalidPosition(roundTrip(entries).with(1, value))).toBe(2);
   });
 
-  test('an entry with an added field', () => {
-    const entries = buildChain(fc.sample(draft, { numRuns: 3, seed: 7 }));
+  test('an entry with an added field', async () => {
+    const entries = buildChain(await fc.sample(draft, { numRuns: 3, seed: 7 }));
     expect(findInvalidPosition(roundTrip(entries).with(1, { ...entries[1], approvedBy: 'nobody' }))).toBe(2);
   });
 });

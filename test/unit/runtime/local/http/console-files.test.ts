@@ -125,7 +125,7 @@ describe('rejected requests', () => {
       fc.string(),
     );
     await fc.assert(
-      fc.asyncProperty(path, async (requestPath) => {
+      fc.property(path, async (requestPath) => {
         const text = await get(requestPath)?.text();
         expect(text === undefined || listed.some((content) => text.includes(content))).toBe(true);
       }),

@@ -12,7 +12,7 @@ describe('parsePublicUrl', () => {
     ['https://[fd00::1]:8443/', 'https://[fd00::1]:8443'],
   ])('%s', (text, origin) => expect(parsePublicUrl(text)).toBe(origin));
 
-  test('either rejects the input or returns an origin whose host is allowed', () => {
+  test('either rejects the input or returns an origin whose host is allowed', async () => {
     const part = fc.oneof(
       fc.string({ maxLength: 12 }),
       fc.constantFrom(
@@ -29,7 +29,7 @@ describe('parsePublicUrl', () => {
         ' ',
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 6 }), (parts) => {
         let origin: string;
         try {

@@ -74,8 +74,8 @@ const arbitraryObject = fc
   )
   .map(([kind, name, spec, status, data]) => object(kind, name, { spec, status, data }));
 
-test('malformed network objects produce a valid diagnosis whose findings revalidate', () => {
-  fc.assert(
+test('malformed network objects produce a valid diagnosis whose findings revalidate', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(arbitraryObject, mutatedObject), { maxLength: 8 }),
       fc.string({ maxLength: 100 }),

@@ -74,8 +74,8 @@ function withValue(at: number, path: readonly string[], value: unknown): KubeObj
   return changed;
 }
 
-test('tolerates any single malformed field in a node, pod, PVC or volume', { tags: ['slow'] }, () => {
-  fc.assert(
+test('tolerates any single malformed field in a node, pod, PVC or volume', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...fields), fc.jsonValue({ maxDepth: 2 }), ({ at, path }, value) => {
       const diagnosis = diagnose(storageCluster(withValue(at, path, value)), {});
       expect(Diagnosis.safeParse(toDiagnosis(diagnosis)).success).toBe(true);

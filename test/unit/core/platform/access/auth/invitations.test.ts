@@ -26,13 +26,13 @@ describe('normalizeEmail', () => {
     `${'a'.repeat(250)}@example.com`,
   ])('rejects %j', (email) => expect(normalizeEmail(email)).toBeUndefined());
 
-  test('treats addresses as equal only if they differ in ASCII case alone', () => {
+  test('treats addresses as equal only if they differ in ASCII case alone', async () => {
     const letters = 'adeADEkK\u212ai\u0131\u0130s\u017f.+-_@0';
     const text = fc.string({ unit: fc.constantFrom(...letters), minLength: 1, maxLength: 8 });
     const email = fc.tuple(text, text).map(([local, host]) => `${local}@${host}.com`);
     const ascii = (value: string) =>
       value.replace(/[A-Z]/g, (letter) => String.fromCharCode(letter.charCodeAt(0) + 32));
-    fc.assert(
+    await fc.assert(
       fc.property(email, fc.nat(), fc.constantFrom(...letters), (original, position, letter) => {
         const index = position % original.length;
         const other = original.slice(0, index) + letter + original.slice(index + 1);
@@ -43,8 +43,8 @@ describe('normalizeEmail', () => {
     );
   });
 
-  test('returns a string or undefined for any input', () => {
-    fc.assert(
+  test('returns a string or undefined for any input', async () => {
+    await fc.assert(
       fc.property(fc.anything(), (value) => {
         expect(['string', 'undefined']).toContain(typeof normalizeEmail(value));
       }),

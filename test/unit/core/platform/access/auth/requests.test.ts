@@ -59,10 +59,10 @@ describe('user requests', () => {
       expect(UpdateUserRequest.safeParse(edit).success, JSON.stringify(edit)).toBe(true);
   });
 
-  test('maps each valid ID to a distinct key', () => {
+  test('maps each valid ID to a distinct key', async () => {
     const parts = fc.constantFrom('a', 'b', '#', 'USER', '*', '/', '.', '-', '@', ' ', '\u0000', 'A', 'é', '%2f');
     const id = fc.array(parts, { maxLength: 6 }).map((all) => all.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(id, id, (first, second) => {
         if (!UserId.safeParse(first).success || !UserId.safeParse(second).success) return;
         const [a, b] = [keys.user('acme', first), keys.user('acme', second)];
@@ -99,7 +99,7 @@ describe('webhook requests', () => {
     expect(issues.map(({ path }) => path.join('.'))).toContain(field);
   });
 
-  test('generates headers that authenticate', () => {
+  test('generates headers that authenticate', async () => {
     const user = fc.string({ unit: fc.constantFrom(...'aZ09!@/+='), minLength: 1, maxLength: 12 });
     const auth = fc.oneof(
       fc.constant({ kind: 'bearer' } as const),
@@ -107,7 +107,7 @@ describe('webhook requests', () => {
       fc.constant({ kind: 'header', header: 'x-key' } as const),
     );
     const secret = fc.string({ unit: fc.constantFrom(...'abcXYZ019_-'), minLength: 43, maxLength: 43 });
-    fc.assert(
+    await fc.assert(
       fc.property(auth, secret, secret, (auth, right, wrong) => {
         const webhook = {
           ...CreateWebhookRequest.parse({ ...webhookRequest, auth }),

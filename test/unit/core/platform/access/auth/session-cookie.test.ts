@@ -33,12 +33,12 @@ describe('session cookie', () => {
     [`mendgate_session=x; ${cookie}`],
   ])('finds no session in %j', (header) => expect(parseSessionCookie(header)).toBeUndefined());
 
-  test('returns a well-formed session or undefined for any header', () => {
+  test('returns a well-formed session or undefined for any header', async () => {
     const part = fc.oneof(
       fc.string({ maxLength: 20 }),
       fc.constantFrom('mendgate_session=', 'mendgate_session', session, '; ', ';', '=', ' ', ','),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 8 }), (parts) => {
         const found = parseSessionCookie(parts.join(''));
         if (found !== undefined) expect(found).toMatch(/^[A-Za-z0-9_-]{43}$/);
