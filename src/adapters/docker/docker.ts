@@ -118,8 +118,11 @@ function limitResponses({ modem }: Dockerode, onExceeded: () => void): void {
     client.agent = limitAgent(client.protocol === 'https' ? new HttpsAgent() : new HttpAgent(), onExceeded);
     return;
   }
+  // The client formats an `ssh:` URL with a port in a way that Node.js refuses to parse. So it formats an `http:` URL,
+  // and learns the real protocol only when it sends the request.
+  const buildRequest = client.buildRequest.bind(Object.create(client, { protocol: { value: 'ssh' } }));
+  client.protocol = 'http';
   // For SSH, the client puts an agent of its own into the options of each request.
-  const buildRequest = client.buildRequest.bind(client);
   client.buildRequest = (options, ...rest) => {
     const set = (target: object, name: string | symbol, value: unknown) =>
       Reflect.set(target, name, value instanceof HttpAgent ? limitAgent(value, onExceeded) : value);
