@@ -9,7 +9,7 @@ const pk = fc.constantFrom('one', 'two');
 const when = fc.constantFrom('absent' as const, 1, 2, 3);
 const body = fc.dictionary(
   fc.string({ unit: 'grapheme' }),
-  fc.jsonValue({ noUnicodeString: false }) as fc.Arbitrary<never>,
+  fc.jsonValue({ stringUnit: 'binary' }) as fc.Arbitrary<never>,
   {
     maxKeys: 3,
     noNullPrototype: true,
