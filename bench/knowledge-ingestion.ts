@@ -25,7 +25,7 @@ function formatLine(index: number): string {
 }
 
 function* generateLog(): Generator<string> {
-  for (let bytes = 0, line = 0; bytes < logBytes; ) {
+  for (let bytes = 0, line = 0; bytes < logBytes;) {
     const block = Array.from({ length: 1000 }, () => formatLine(line++)).join('');
     bytes += block.length;
     yield block;

@@ -108,7 +108,7 @@ export async function pollUntil<T>(
   { timeoutMs, intervalMs }: { timeoutMs: number; intervalMs: number },
 ): Promise<T> {
   const deadline = performance.now() + timeoutMs;
-  for (let lastError: unknown; ; ) {
+  for (let lastError: unknown; ;) {
     try {
       const result = await probe();
       if (result !== undefined) return result;

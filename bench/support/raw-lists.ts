@@ -45,7 +45,7 @@ export async function measureRawRequests(
     for (const collection of collections) {
       // Use the same page size as a diagnosis.
       const path = `${collection}?limit=${defaultLimits.pageSize}`;
-      for (let continueToken: string | undefined = ''; continueToken !== undefined; ) {
+      for (let continueToken: string | undefined = ''; continueToken !== undefined;) {
         const page = await get(new URL(`${path}${continueToken && `&continue=${continueToken}`}`, server), {
           agent,
           headers,

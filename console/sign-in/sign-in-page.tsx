@@ -16,8 +16,7 @@ import { consumeReturnPath, readPendingSignIn } from './return-path.ts';
 import { AddressForm, SignInPrompt } from './sign-in-prompt.tsx';
 
 type SignInCredential =
-  | { link: string; email: string | undefined; path: string | undefined; isTyped?: true }
-  | { issuer: true };
+  { link: string; email: string | undefined; path: string | undefined; isTyped?: true } | { issuer: true };
 
 /** Reads the credential from the URL. A link code is removed immediately to keep it out of browser history. */
 function consumeCredential(): SignInCredential | undefined {

@@ -18,7 +18,7 @@ export async function pollUntil<T>(
   options: PollOptions,
 ): Promise<Exclude<T, false | null | undefined>> {
   const deadline = performance.now() + options.timeoutMs;
-  for (let lastError: unknown; ; ) {
+  for (let lastError: unknown; ;) {
     try {
       const result = await check();
       if (result) return result as Exclude<T, false | null | undefined>;

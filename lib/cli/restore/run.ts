@@ -213,7 +213,7 @@ async function openDeletedObjects(target: Target): Promise<RestorePorts['undelet
   const s3 = new S3Client(target.aws);
   const Bucket = await readOutput(target, 'ObjectsBucketName');
   const markers = new Map<string, { Key: string; VersionId: string | undefined }>();
-  for (let from: object | undefined = {}; from !== undefined; ) {
+  for (let from: object | undefined = {}; from !== undefined;) {
     const page: ListObjectVersionsOutput = await s3.send(new ListObjectVersionsCommand({ Bucket, ...from }));
     for (const { Key = '', VersionId, IsLatest } of page.DeleteMarkers ?? [])
       if (IsLatest) markers.set(Key.slice(-64), { Key, VersionId });

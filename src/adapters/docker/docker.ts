@@ -253,7 +253,7 @@ const toState = ({
 function decodeLog(log: Buffer): string {
   if ((log[0] ?? 0) > 2) return log.toString();
   const chunks: Buffer[] = [];
-  for (let offset = 0; offset + frameHeaderBytes <= log.length; ) {
+  for (let offset = 0; offset + frameHeaderBytes <= log.length;) {
     const start = offset + frameHeaderBytes;
     offset = start + log.readUInt32BE(offset + 4);
     chunks.push(log.subarray(start, offset));

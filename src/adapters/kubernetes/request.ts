@@ -30,9 +30,7 @@ export interface HttpResponse {
 }
 /** The result of one attempt. `retryable` marks transient network errors. */
 export type RequestOutcome =
-  | HttpResponse
-  | { is: 'too-large' }
-  | { is: 'failed'; reason: string; code: string; retryable: boolean };
+  HttpResponse | { is: 'too-large' } | { is: 'failed'; reason: string; code: string; retryable: boolean };
 
 /** Sends one HTTP request with connection, response time and size limits. Failures are returned, not thrown. */
 export function sendRequest(

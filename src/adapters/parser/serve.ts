@@ -93,7 +93,7 @@ export async function serveParserTasks(tasks: readonly ParserTask<never, unknown
     return { type: 'end', results, isReusable: openCalls.size === 0 && process.memoryUsage.rss() < maxBytes / 2 };
   }
 
-  for (let request = await receive(); ; ) {
+  for (let request = await receive(); ;) {
     const start = request as Extract<Request, { type: 'start' }>;
     request = await exchange(await withOwnPatterns(start.patterns, () => run(start)).catch(toErrorReply));
   }

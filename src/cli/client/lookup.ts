@@ -38,7 +38,7 @@ export async function fetchMatches<Id extends PagedRouteId>(
   { search, ...filters }: ListOptions<Id>,
 ): Promise<Page<Id>> {
   const items: unknown[] = [];
-  for (let next = {}; ; ) {
+  for (let next = {}; ;) {
     const request = { query: { ...filters, q: search || undefined, ...next } } as unknown as RouteRequest<Id>;
     const page = (await client.call(id, request)) as Page<Id>;
     items.push(...page.items);

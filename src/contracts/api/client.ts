@@ -96,7 +96,7 @@ export function createClient(send: (request: HttpRequest) => Promise<HttpResult>
   const callWithEtag = async (id: RouteId, request: UntypedRequest = {}) => send(buildRequest(id, request));
   const call = async (id: RouteId, request?: UntypedRequest) => (await callWithEtag(id, request)).body;
   async function* iteratePages(id: RouteId, request: UntypedRequest = {}) {
-    for (let { query } = request; ; ) {
+    for (let { query } = request; ;) {
       const page = (await call(id, { ...request, query: { ...query } })) as {
         items: unknown[];
         cursor?: string | null;

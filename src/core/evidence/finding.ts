@@ -54,8 +54,7 @@ export type NoFinding = Exclude<CauseResult, { is: 'finding' }>;
  * declare a compile error.
  */
 export type Detection<F = unknown, Name = PropertyKey> =
-  | NoFinding
-  | ({ is: 'finding' } & FindingInput<F> & { factName?: Name });
+  NoFinding | ({ is: 'finding' } & FindingInput<F> & { factName?: Name });
 
 /** Reports that a candidate has the cause. */
 export const createFinding = <F>(input: FindingInput<F>): Detection<F, keyof F> => ({ is: 'finding', ...input });

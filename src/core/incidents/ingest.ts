@@ -80,7 +80,7 @@ export async function ingestAlerts(
     for (const [key, group] of Map.groupBy(admitted, ({ alert }) =>
       getCorrelationKey(getCorrelationScope(alert), alert, findOwningProject(projects, alert)),
     )) {
-      for (let pending = group; pending.length > 0; ) {
+      for (let pending = group; pending.length > 0;) {
         const done = await ingestBatch(ports.store, context, key, takeAlertBatch(pending));
         const ordinals = new Set(done.map(({ ordinal }) => ordinal));
         pending = pending.filter(({ ordinal }) => !ordinals.has(ordinal));

@@ -46,7 +46,7 @@ type IncidentPair = Record<'source' | 'target', Stored<Incident>>;
 export async function mergeIncidents(store: Store, merge: Merge): Promise<void> {
   const { tenant, source, target } = merge;
   const pk = incidentPartition(tenant, source);
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = await commit<boolean>(store, { tenant, incident: source }, async () => {
       const pair = await loadPair(store, merge);
       if (pair.source.value.mergedInto === target) return { output: true };

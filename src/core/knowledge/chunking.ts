@@ -28,7 +28,7 @@ function* splitText(text: string, { maxTokens, overlapTokens }: ChunkingOptions)
   const rate = (index: number): number => rateBoundary(slice(index - 1, index));
   // Prefer a cut for which the overlap also starts at a word.
   const rateCut = (index: number): number => rate(index) && rate(index) + (rate(index - overlapTokens) > 0 ? 4 : 0);
-  for (let start = 0; start < starts.length; ) {
+  for (let start = 0; start < starts.length;) {
     let end = Math.min(start + maxTokens, starts.length);
     while (end > start + 1 && slice(start, end).length > maxChunkLength) end--;
     if (end < starts.length) {

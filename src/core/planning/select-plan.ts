@@ -23,8 +23,7 @@ export interface Choice {
 
 /** A plan with its alternatives, or the reason that none is possible. */
 export type SelectResult =
-  | Pick<Proposal, 'plan' | 'alternatives' | 'hasSuppliedInputs' | 'inputError'>
-  | { refused: string };
+  Pick<Proposal, 'plan' | 'alternatives' | 'hasSuppliedInputs' | 'inputError'> | { refused: string };
 
 /** The plans for a finding, best first, and why its other actions have none. */
 export interface BuiltPlans {

@@ -101,7 +101,7 @@ export function buildPodAlert(namespace: string, deployment: string, replica = 0
 /** Reads all pages of a list route. */
 export async function listAll<T>(server: { get<R>(path: string): Promise<R> }, path: string): Promise<T[]> {
   const items: T[] = [];
-  for (let query = ''; ; ) {
+  for (let query = ''; ;) {
     const page = await server.get<{ items: T[]; cursor?: string | null }>(`${path}?limit=100${query}`);
     items.push(...page.items);
     if (!page.cursor) return items;

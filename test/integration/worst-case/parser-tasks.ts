@@ -4,7 +4,7 @@ import type { ParserTask } from '../../../src/core/platform/ports/parser.ts';
 const define = <Output>(name: string, run: (input: string) => Output) => defineRequestTask(name, run, () => false);
 
 function keepCreating(create: () => unknown): never {
-  for (const kept = []; ; ) kept.push(create());
+  for (const kept = []; ;) kept.push(create());
 }
 
 const copy: ParserTask<string, Uint8Array> = {

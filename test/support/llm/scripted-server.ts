@@ -34,8 +34,7 @@ export interface ScriptedRequest {
 
 /** Replies in order, of which the last one repeats, or a function that computes them. */
 export type Script =
-  | readonly ScriptedReply[]
-  | ((request: ScriptedRequest, index: number) => ScriptedReply | Promise<ScriptedReply>);
+  readonly ScriptedReply[] | ((request: ScriptedRequest, index: number) => ScriptedReply | Promise<ScriptedReply>);
 
 type Content = string | { text?: string; content?: Content; toolResult?: { content: Content } }[] | null | undefined;
 type Tool = { name?: string; function?: { name: string }; toolSpec?: { name: string } };

@@ -48,7 +48,7 @@ export const buildQueueAlert = (service: string): unknown =>
 /** Reads every page of a list. */
 export async function listAll<T>(server: ServerProcess, path: string): Promise<T[]> {
   const items: T[] = [];
-  for (let query = ''; ; ) {
+  for (let query = ''; ;) {
     const page = await server.get<{ items: T[]; cursor: string | null }>(`/api/v1/${path}?limit=50${query}`);
     items.push(...page.items);
     if (page.cursor === null) return items;

@@ -90,7 +90,7 @@ export async function runWorld(
   const check = await responder(ports, incident, proposal);
   const answers: TimedAnswer[] = [];
   const resolveTime = getResolveTime(world);
-  for (let waitSeconds: number | undefined = 1; waitSeconds !== undefined; ) {
+  for (let waitSeconds: number | undefined = 1; waitSeconds !== undefined;) {
     scene.now += Math.max(1, Math.ceil(waitSeconds));
     if (world.downtime && isDuring(world.downtime, scene.now)) scene.now = world.downtime.to;
     if (scene.now >= resolveTime && !incident.resolvedAlerts) {

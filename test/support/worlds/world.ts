@@ -117,7 +117,7 @@ export function generateWorld(seed: number, index: number): World {
 function generateBursts(random: Random, start: number): Span[] {
   const drawSeconds = (mean: number) => -mean * Math.log(1 - random.next());
   const bursts: Span[] = [];
-  for (let from = start; from < 2 * 3600; ) {
+  for (let from = start; from < 2 * 3600;) {
     const to = from + drawSeconds(20);
     bursts.push({ from, to });
     from = to + drawSeconds(40);

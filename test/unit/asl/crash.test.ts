@@ -106,7 +106,7 @@ async function runWithCrash(crashPoint: CrashPoint | undefined): Promise<RunResu
     });
   let harness = boot(crashPoint);
   harness.engine.start('m', 'e', { id: 7 });
-  for (let restarts = 0; restarts < 5; ) {
+  for (let restarts = 0; restarts < 5;) {
     try {
       await harness.drain(20);
       const row = inner.get('m:e') as Execution;

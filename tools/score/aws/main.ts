@@ -63,7 +63,7 @@ async function runTrial(
   await application.release(harmless.before);
   await setTimeout(120_000);
   // A busy machine can fail some orders, which must not be mistaken for the fault.
-  for (const end = Date.now() + 120_000; !isHealthy(trial) && Date.now() < end; ) await setTimeout(tickMs);
+  for (const end = Date.now() + 120_000; !isHealthy(trial) && Date.now() < end;) await setTimeout(tickMs);
   states.push(await application.read());
   await application.release({ ...fault, ...harmless.with });
   if (outage) application.partners[outage.partner].fail(outage.mode);
@@ -76,7 +76,7 @@ async function runTrial(
   // The last approval leaves time for a minute of orders after it has taken effect.
   const settleMs = 80_000 + deadlineMs;
   const lastApproval = Date.now() + options.watch * 1000 - settleMs;
-  for (let isOver = false; !isOver; ) {
+  for (let isOver = false; !isOver;) {
     await setTimeout(tickMs);
     for (const id of await evaluate()) trial.alarms.push({ at: Date.now(), id });
     const isIdle = trial.alarms.length > 0 && (await responder.respond(trial, application, Date.now() < lastApproval));

@@ -31,11 +31,7 @@ const watchMs = 120_000;
 
 /** Who responds to the alerts. */
 export type ResponderName =
-  | 'mendgate'
-  | 'mendgate-llm'
-  | 'mendgate-no-history'
-  | 'mendgate-disturbed'
-  | keyof typeof baselines;
+  'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | 'mendgate-disturbed' | keyof typeof baselines;
 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {

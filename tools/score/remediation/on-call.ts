@@ -96,7 +96,7 @@ export async function handleIncident(server: Server, instance: Instance, timeout
   const id = await openIncident(server, alert, timeoutMs);
   const handling: Handling = { hasInput: false, verdict: 'pending', reason: '' };
   let approved: ApprovalRequestView | undefined;
-  for (const deadline = Date.now() + timeoutMs; handling.verdict === 'pending' && Date.now() < deadline; ) {
+  for (const deadline = Date.now() + timeoutMs; handling.verdict === 'pending' && Date.now() < deadline;) {
     await setTimeout(pollIntervalMs);
     const details = await server.api.call('get-incident', { params: { incident: id } });
     handling.cause ??= details.incident.diagnosis?.findings[0]?.cause.id;

@@ -48,7 +48,7 @@ export async function removeEarlierOutages(emulator: Emulator): Promise<void> {
 
 async function deleteVersions(emulator: Emulator, Bucket: string): Promise<void> {
   const client = new S3Client(getClientConfig(emulator));
-  for (let isTruncated = true; isTruncated; ) {
+  for (let isTruncated = true; isTruncated;) {
     const page = await client.send(new ListObjectVersionsCommand({ Bucket }));
     const versions = [...(page.Versions ?? []), ...(page.DeleteMarkers ?? [])];
     const Objects = versions.map(({ Key, VersionId }) => ({ Key, VersionId }));

@@ -68,7 +68,7 @@ const fromRow = (row: RecordRow): Item => ({
  * their bodies.
  */
 export function* scanItems(db: Database, except: Readonly<Record<string, number>> = {}): Generator<Item> {
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const rows = db.all<RecordRow & { rowid: number }>(
       `SELECT rowid, ${columns} FROM records WHERE rowid > ? AND v IS NOT (? ->> type) ORDER BY rowid LIMIT 200`,
       after,

@@ -13,18 +13,7 @@ export type SignalRole = 'traffic' | 'work' | 'errors' | 'throttles' | 'latency'
  * minute, but are set and shown per second. Source: the list of metrics in each service's guide.
  */
 export type MetricUnit =
-  | 's'
-  | 'ms'
-  | 'µs'
-  | '%'
-  | 'bytes'
-  | 'MiB'
-  | 'bytes/s'
-  | '/s'
-  | '/min'
-  | 'credits'
-  | 'count'
-  | 'capacity-units';
+  's' | 'ms' | 'µs' | '%' | 'bytes' | 'MiB' | 'bytes/s' | '/s' | '/min' | 'credits' | 'count' | 'capacity-units';
 
 /** A metric that is read for every resource of a type. */
 export interface Signal {

@@ -35,7 +35,7 @@ export function listDependents(cluster: ClusterState, root: KubeObject): Depende
     ...(cluster.ownedObjects?.get(namespace)?.objects ?? []),
   ];
   const deleted = new Map([[root.metadata.uid, { object: root, isGenerated: true }]]);
-  for (let size = 0; size < deleted.size; ) {
+  for (let size = 0; size < deleted.size;) {
     size = deleted.size;
     for (const object of all.filter(({ metadata }) => !deleted.has(metadata.uid))) {
       const owners = (object.metadata.ownerReferences ?? []).map(({ uid = '' }) => deleted.get(uid));

@@ -138,7 +138,7 @@ async function* iterateChanges(store: Store, query: ChangeQuery, namespace: stri
       range: { from, to: `${to}~` },
     });
   const [pk, prefix] = [historyPartition(tenant, cluster), prefixes.change(namespace)];
-  for (let after: string | undefined = `${prefix}${to}~`; after !== undefined; ) {
+  for (let after: string | undefined = `${prefix}${to}~`; after !== undefined;) {
     const { items, cursor }: { items: Item[]; cursor?: string } = await store.query({ ...page, pk, prefix, after });
     yield* items;
     after = cursor === undefined ? undefined : items.at(-1)?.sk;

@@ -58,7 +58,7 @@ function scanJson(text: string, limits: { depth: number; nodes: number }): { has
         { limit: 'nodes', max: limits.nodes },
       );
   };
-  for (let index = 0; index < text.length; ) {
+  for (let index = 0; index < text.length;) {
     const code = text.charCodeAt(index);
     const frame = frames.at(-1);
     if (code === quote) {

@@ -50,7 +50,7 @@ export function createQuotaLimiter({ clock, timer, shared }: LimiterOptions): Qu
       const id = deriveId(account, region, quota.name);
       const deadline = until ?? addSeconds(clock.now(), maxWaitSeconds);
       const seconds = await enqueue(`${id} ${priority}`, async () => {
-        for (let pause = 0; addSeconds(clock.now(), pause) <= deadline; ) {
+        for (let pause = 0; addSeconds(clock.now(), pause) <= deadline;) {
           if (pause > 0) await timer.sleep(pause);
           const { waitSeconds, next } = await update(id, (use) => reserveRequest(use, quota, priority, clock.now()));
           if (next) return waitSeconds;

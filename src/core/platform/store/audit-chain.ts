@@ -55,8 +55,7 @@ export function parseNextEntry(
 
 /** The length, last hash and erased entries of a valid chain, or the 1-based position of the first invalid entry. */
 export type ChainVerification =
-  | { ok: true; entries: number; head: string; erased?: number }
-  | { ok: false; at: number; message: string };
+  { ok: true; entries: number; head: string; erased?: number } | { ok: false; at: number; message: string };
 
 /**
  * Verifies the sequence numbers and hashes of ordered entries. Only the signed head reveals truncation

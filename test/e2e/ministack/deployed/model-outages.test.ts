@@ -35,7 +35,7 @@ async function investigate(outage: string) {
   expect(proposals, JSON.stringify(reasoning?.notes)).toMatchObject([{ plan: { origin: 'llm' } }]);
 
   const calls: LlmCallList['items'] = [];
-  for (let query: string | undefined = ''; query !== undefined; ) {
+  for (let query: string | undefined = ''; query !== undefined;) {
     const page: LlmCallList = await stack.get(`/api/v1/incidents/${id}/llm-calls${query}`, token);
     calls.push(...page.items);
     query = page.cursor ? `?cursor=${page.cursor}` : undefined;

@@ -74,7 +74,7 @@ test('large evidence arrives once, in pages that fit in a Lambda response', asyn
   const { viewer, read, collect } = await setUp();
   await collect(Array.from({ length: 12 }, (_, index) => readLog('shop', `cart-${index}`, '"'.repeat(260_000))));
   const names: string[] = [];
-  for (let cursor: string | null = '0'; cursor !== null; ) {
+  for (let cursor: string | null = '0'; cursor !== null;) {
     const page: EvidencePage = await read(viewer, `cursor=${cursor}`);
     expect(JSON.stringify(JSON.stringify(page)).length).toBeLessThan(6_000_000);
     expect(page.items[0]?.omitted).toBe(10_000);

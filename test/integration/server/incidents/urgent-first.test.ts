@@ -12,7 +12,7 @@ async function setUp() {
   const get = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'vera' })).body;
   const listIds = async (path: string) => {
     const ids: string[] = [];
-    for (let cursor: string | null = ''; cursor !== null; ) {
+    for (let cursor: string | null = ''; cursor !== null;) {
       const page = await get(cursor === '' ? path : `${path}&cursor=${cursor}`);
       ids.push(...(page.items as { id: string }[]).map(({ id }) => id));
       cursor = page.cursor as string | null;

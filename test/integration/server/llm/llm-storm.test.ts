@@ -96,7 +96,7 @@ async function simulateStorm(hasModel: boolean) {
   });
   const end = addSeconds(server.now(), incidentCount * gapSeconds + 3 * modelSeconds);
   const counts = { idleTurns: 0, reviews: 0, overtaken: 0 };
-  for (let queued: string[] = []; server.now() < end; ) {
+  for (let queued: string[] = []; server.now() < end;) {
     while (arrivals[0] && arrivals[0].at <= server.now())
       await server.deliver(buildAlertmanagerPayload(arrivals.shift()?.labels ?? {}));
     for (const call of calls) if (call.until <= server.now() && calls.delete(call)) call.end();

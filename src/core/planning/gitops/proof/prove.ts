@@ -153,7 +153,7 @@ function createOwnerContext({ cluster, isEdited }: ProofContext, declared: reado
 
 async function listLevels(context: ProofContext, owners: OwnerContext, live: KubeObject): Promise<Level[]> {
   const levels: Level[] = [];
-  for (let deploys: KubeObject | undefined = live; deploys !== undefined && levels.length < maxOwners; ) {
+  for (let deploys: KubeObject | undefined = live; deploys !== undefined && levels.length < maxOwners;) {
     const level: Level | undefined = await findLevel(context, owners, deploys).catch((error) => {
       if (levels.length === 0) throw error;
       return undefined;

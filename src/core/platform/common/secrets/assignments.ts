@@ -53,7 +53,7 @@ const spanAt = (pattern: RegExp, text: string, index: number): Span => [
 
 /** Finds the values below a YAML key. Nested mappings are left to their own keys. */
 function* findInBlock(text: string, start: number, indent: number, isScalar: boolean): Generator<Span> {
-  for (let index = start; index < text.length; ) {
+  for (let index = start; index < text.length;) {
     const [line = '', spaces = '', content = ''] = matchAt(nextLine, text, index) ?? [];
     const dash = content.startsWith('- ') ? 2 : 0;
     if (line === '' || spaces.length + dash <= indent || (!isScalar && /:$|\s/.test(content.slice(dash)))) return;
@@ -63,7 +63,7 @@ function* findInBlock(text: string, start: number, indent: number, isScalar: boo
 }
 
 function* findInArray(text: string, start: number): Generator<Span> {
-  for (let index = start; ; ) {
+  for (let index = start; ;) {
     const item = matchAt(quotedValue, text, spanAt(/[\s,]{0,80}/y, text, index)[1]);
     if (item?.indices?.groups?.value === undefined) return;
     yield item.indices.groups.value;

@@ -288,7 +288,7 @@ export async function runChecks(steps: readonly { at: number; shop?: Shop }[], f
 /** Checks on Mendgate's own schedule, from 10 s after execution until there is a verdict. Adds what follows from that. */
 export async function runToVerdict(getState: (seconds: number) => Partial<Shop>, fix: Fix = {}) {
   const { check } = await startFix(fix);
-  for (let seconds = 10; seconds < 7200; ) {
+  for (let seconds = 10; seconds < 7200;) {
     const verification = await check(toMoment(shop(getState(seconds)), seconds));
     const { verdict, reason, message, nextCheckAt = at(7200) } = verification;
     if (!isStillMeasured(verification))

@@ -22,9 +22,7 @@ export interface RolloutStatus {
 }
 /** A rollout status, or the reason that it is not available. */
 export type RolloutLookup =
-  | { is: 'found'; rollout: RolloutStatus }
-  | { is: 'absent' }
-  | { is: 'unknown'; reason: string };
+  { is: 'found'; rollout: RolloutStatus } | { is: 'absent' } | { is: 'unknown'; reason: string };
 
 /** Reads the rollout status of a Deployment, StatefulSet or DaemonSet. Returns `unknown` for other kinds. */
 export function getRolloutStatus(clusterState: ClusterState, target: Target): RolloutLookup {
