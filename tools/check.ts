@@ -3,7 +3,7 @@
 // `--parallel` runs two programs at a time, which is faster and needs up to 6 GB of memory.
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve as resolvePath } from 'node:path';
 import { parseArgs } from 'node:util';
 import pLimit from 'p-limit';
 import solution from '../tsconfig.json' with { type: 'json' };
@@ -23,7 +23,7 @@ const checks: Readonly<Record<string, () => Promise<Result>[]>> = {
   types: checkTypes,
   lint: () => [run('biome', 'ci', '--error-on-warnings', '--max-diagnostics=20', '--colors=off')],
   unused: () => [run('knip', '--no-progress')],
-  docs: () => [run('node', 'tools/generate-docs.ts', '--check')],
+  docs: () => [run(process.execPath, 'tools/generate-docs.ts', '--check')],
 };
 
 /** Checks each project after those whose declarations it reads. The solution lists those before it. */
@@ -41,13 +41,13 @@ function checkTypes(): Promise<Result>[] {
   return [...results.values()];
 }
 
-/** Runs a program of the repository's packages when its turn comes, and prints its output if it fails. */
+/** Runs a package's program or an absolute path when its turn comes, and prints its output if it fails. */
 function run(program: string, ...args: string[]): Promise<Result> {
   const env = { ...heapSettings, ...process.env, NO_COLOR: '1' };
   return limit(() => {
     const { promise, resolve } = Promise.withResolvers<Result>();
     const startedAt = performance.now();
-    execFile(join(root, 'node_modules', '.bin', program), args, { cwd: root, env }, (error, stdout, stderr) => {
+    execFile(resolvePath(root, 'node_modules', '.bin', program), args, { cwd: root, env }, (error, stdout, stderr) => {
       if (typeof error?.code === 'string')
         console.log(`Could not run ${program}: ${error.message}. If it is missing, run \`npm ci\`.`);
       else if (error) console.log(`${stdout}${stderr}`.trimEnd());
