@@ -1,4 +1,4 @@
-// Checks the quotas in docs/guides/aws-costs.md. test/e2e/load/capacity.test.ts checks how much of each a storm uses.
+// Checks the quotas in docs/reference/aws-quotas.md. test/e2e/load/capacity.test.ts checks how much of each a storm uses.
 import { expect, test } from 'vitest';
 import { portPermissions } from '../../src/adapters/aws/permissions.ts';
 import { type PortName, portNames } from '../../src/contracts/deployment/wiring.ts';
@@ -8,7 +8,7 @@ import { quotaShare } from '../../src/core/platform/quotas/schedule.ts';
 import { awsQuotas, createMeter, meterPorts } from '../integration/simulation/quotas.ts';
 import { readText } from '../support/source-files.ts';
 
-const guide = 'docs/guides/aws-costs.md';
+const guide = 'docs/reference/aws-quotas.md';
 const format = (value: number) => value.toLocaleString('en-US', { maximumSignificantDigits: 2 });
 
 test('the table of reads has the limits that apply. `--update` rewrites it', async () => {

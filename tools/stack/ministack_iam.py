@@ -22,7 +22,7 @@ ACCOUNT = "000000000000"
 IS_ENFORCED = bool(os.environ.pop("MENDGATE_ENFORCE_IAM", None))
 logger = logging.getLogger("iam")
 results = open("iam.jsonl", "a", buffering=1)  # noqa: SIM115 (open until the process exits)
-# One line for each invocation and each permission that a request needs, for the counts in docs/guides/aws-costs.md.
+# One line for each invocation and each permission that a request needs, for the counts in docs/performance.md.
 requests = open("requests.log", "a", buffering=1)  # noqa: SIM115 (open until the process exits)
 # The state machine ARN of each task token. Filled by ministack_strict.py.
 machines_by_token = {}

@@ -1,11 +1,11 @@
-// Checks the capacity table in docs/guides/aws-costs.md. `npx vitest run test/e2e/load/capacity -u` rewrites it.
+// Checks the capacity table in docs/reference/aws-quotas.md. `npx vitest run test/e2e/load/capacity -u` rewrites it.
 import { expect, test } from 'vitest';
 import { awsQuotas, type Meter, type QuotaName } from '../../integration/simulation/quotas.ts';
 import { getExpectedTotals, type Storm, simulateStorm } from '../../integration/simulation/storm.ts';
 import { readText } from '../../support/source-files.ts';
 
 const storm: Storm = { incidentsPerMinute: 100, alertsPerIncident: 10, minutes: 10, clusters: 50, approveEvery: 10 };
-const guide = 'docs/guides/aws-costs.md';
+const guide = 'docs/reference/aws-quotas.md';
 
 const format = (value: number) => value.toLocaleString('en-US', { maximumSignificantDigits: 2 });
 

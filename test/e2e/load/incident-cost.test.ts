@@ -1,4 +1,4 @@
-// Prints the counts for "Measured counts" in docs/guides/aws-costs.md.
+// Prints the counts for "Requests of the AWS deployment" in docs/performance.md.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CloudWatchLogs } from '@aws-sdk/client-cloudwatch-logs';

@@ -27,7 +27,7 @@ test('a single incident waits at most five seconds for the quotas', async () => 
   expect(Number(limited.approvalSeconds[0]) - Number(unlimited.approvalSeconds[0])).toBeLessThan(5);
 });
 
-// The rate in "Reads of your resources" of docs/guides/aws-costs.md follows from this number.
+// The rate in "Reads of your resources" of docs/reference/aws-quotas.md follows from this number.
 test("the plan for a function's bad release takes twelve requests of Lambda's quota", async () => {
   const countRequests = async (alarms: number) =>
     (await simulate({ alarms, seconds: 1 })).requests.filter(({ service }) => service === 'lambda').length;

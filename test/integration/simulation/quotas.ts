@@ -12,7 +12,7 @@ export interface Bucket {
 /** The simulation does a sweep's requests in an instant, although they take most of a minute on AWS. */
 const perMinute = (perSecond: number): Bucket => ({ perSecond, burst: 60 * perSecond });
 
-/** The defaults of the Regions that have the lowest. docs/guides/aws-costs.md links to their sources. */
+/** The defaults of the Regions that have the lowest. docs/reference/aws-quotas.md links to their sources. */
 export const awsQuotas = {
   'Step Functions: state transitions': { perSecond: 800 },
   'Step Functions: `StartExecution`': { perSecond: 150, burst: 800 },

@@ -94,8 +94,9 @@ test.each([
   expect(describeMissingGrants(plan, steps)).toContain(`"--allow ${grant}"`);
 });
 
-test('the guide describes every group', () => {
-  for (const group of listActionGroups()) expect(readText('docs/guides/actions.md')).toContain(`| \`${group}\` |`);
+test('the reference describes every group', () => {
+  for (const group of listActionGroups())
+    expect(readText('docs/reference/kubernetes-changes.md')).toContain(`| \`${group}\` |`);
 });
 
 test.each(['no', 'on', 'y', '0o17', '1e3'])('kubectl reads the namespace %s as a string', (namespace) => {
