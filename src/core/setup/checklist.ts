@@ -3,10 +3,11 @@ import type { Checklist, ChecklistItem, SetupStep } from '../../contracts/api/se
 import { addPeriod, formatCount, joinSentences, normalizeLine } from '../../contracts/common/text.ts';
 import { type KnownSite, setupSteps } from '../../contracts/setup/steps.ts';
 
-/** What a tenant has connected. The simulated cluster and its alerts do not count. */
+/** What a tenant has connected. The simulated cluster and its alerts meet no requirement. */
 export interface SetupFacts {
   site: KnownSite;
   clusters: string[];
+  hasSimulatedCluster: boolean;
   awsRegions: string[];
   /** The enabled webhooks that a user has added, or that have opened an incident. */
   webhooks: string[];
@@ -50,7 +51,9 @@ const requirements: readonly Requirement[] = [
     title: 'Cluster or AWS account',
     isRequired: true,
     listConnected: ({ clusters, awsRegions }) => [...clusters, ...awsRegions.map((region) => `AWS in ${region}`)],
-    consequence: 'Mendgate cannot read any of your systems.',
+    consequence: 'None of your own systems is connected yet.',
+    explain: ({ hasSimulatedCluster }) =>
+      hasSimulatedCluster ? ['Mendgate reads only the simulated demo cluster.'] : [],
     listSteps: ({ site }) => (site.mode === 'aws' ? setupSteps.aws(site) : setupSteps.cluster(site)),
   },
   {

@@ -36,6 +36,7 @@ export async function loadSetupFacts(
     awsRegions: isPrimary ? [...(inventory.aws?.regions ?? [])] : [],
     receivesAlarms: isPrimary && site.receivesAlarms === true,
     clusters,
+    hasSimulatedCluster: connected.some(({ id }) => id === simulatedClusterId),
     webhooks,
     channels: channels.filter(({ spec }) => spec.events.length > 0).map(({ name }) => name),
     hasEmail: site.hasEmail === true,

@@ -45,6 +45,17 @@ test('the demo cluster, an unused built-in webhook, and the alerts of the demo o
   expect(await listDone()).toEqual(['alert-source', 'channel']);
 });
 
+test.for<[{ id: string }[], string]>([
+  [[{ id: 'demo' }], 'Mendgate reads only the simulated demo cluster. None of your own systems is connected yet.'],
+  [[], 'None of your own systems is connected yet.'],
+  [[{ id: 'demo' }, { id: 'prod' }], 'prod'],
+])('with the clusters %j, the checklist says what Mendgate reads', async ([clusters, message]) => {
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, inventory: { ...ports.inventory, clusters } }),
+  });
+  expect((await connect(server).call('get-checklist')).items[0]).toMatchObject({ id: 'target', message });
+});
+
 test('a Prometheus is a measure of success only once it has request metrics, also if a project owns it', async () => {
   const server = await startTestServer({
     wrapPorts: (ports) => ({ ...ports, inventory: { ...ports.inventory, clusters: [{ id: 'prod' }] } }),

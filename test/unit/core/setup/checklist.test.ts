@@ -4,6 +4,7 @@ import { buildChecklist, type SetupFacts } from '../../../../src/core/setup/chec
 const nothing: SetupFacts = {
   site: { mode: 'local', command: 'mendgate' },
   clusters: [],
+  hasSimulatedCluster: false,
   awsRegions: [],
   webhooks: [],
   receivesAlarms: false,
