@@ -56,7 +56,7 @@ function runGo(...args: string[]): string {
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
     throw new Error(
-      'KWOK is built from source: install Go 1.26 or newer (https://go.dev/dl/), or set KUBE_BIN_DIR to a directory ' +
+      'KWOK is built from source: install Go 1.27 or newer (https://go.dev/dl/), or set KUBE_BIN_DIR to a directory ' +
         `that contains ${files.join(', ')}.`,
       { cause },
     );

@@ -19,7 +19,7 @@ export const javaHome = join('lib', 'jvm');
  */
 export function ensureOpenSearch(): string {
   const prefix = join(cacheHome, 'mendgate-opensearch', version);
-  ensureCondaEnvironment(prefix, [`opensearch=${version}`, 'openjdk>=21'], () => {
+  ensureCondaEnvironment(prefix, [`opensearch=${version}`, 'openjdk=25'], () => {
     // The conda package has no plugins.
     const plugin = join(prefix, openSearchHome, 'plugins', 'opensearch-knn');
     const archive = join(prefix, `opensearch-knn-${version}.0.zip`);

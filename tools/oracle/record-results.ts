@@ -23,6 +23,7 @@ const concurrency = 6;
 const pollOptions = { timeoutMs: 60_000 };
 
 const python = ensureVenv({
+  // LocalStack 4.14.0 needs this version. See tools/localstack/install.ts.
   python3: process.env.PYTHON313 ?? 'python3.13',
   requirements: join(here, '..', 'localstack', 'requirements.txt'),
 });
