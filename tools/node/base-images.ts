@@ -1,9 +1,12 @@
-// The images that every node has. They hold Debian's programs and BusyBox, not the entry points of the public images.
+// The images that every node has. They hold packaged programs and BusyBox, not the entry points of the public images.
 // Usage (by init.sh): node base-images.ts LAYERS
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, globSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyLibraries, copyProgram, copyToLayer, type ImageConfig, pushImage } from './images.ts';
+
+/** The version in the image `python`. */
+export const pythonVersion = '3.15';
 
 /** Each image is the layer `base` and the layer of its own name. */
 const images: Record<string, ImageConfig> = {
@@ -12,7 +15,7 @@ const images: Record<string, ImageConfig> = {
   'busybox:1.35': { Cmd: ['sh'] },
   'nginx:1.22': { Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
   'redis:7': { Cmd: ['redis-server', '--protected-mode', 'no'], WorkingDir: '/data' },
-  'python:3.11': { Cmd: ['python3'] },
+  [`python:${pythonVersion}`]: { Cmd: ['python3'] },
 };
 
 function makeDirectories(layer: string, ...paths: string[]): void {
@@ -43,22 +46,29 @@ function buildNginx(layer: string, program: string): void {
   writeFileSync(join(layer, 'etc/nginx/conf.d/default.conf'), server);
 }
 
-function buildPython(layer: string): void {
-  const [program, library] = ['/usr/bin/python3.11', '/usr/lib/python3.11'];
+function buildPython(layer: string, conda: string): void {
+  const program = join(conda, 'bin/python3');
+  const library = `lib/python${pythonVersion}`;
+  const copy = join(layer, 'usr', library);
   copyProgram(layer, program, 'python3');
-  const filter = (path: string) => !/python3\.11\/(config-|test$|sitecustomize)/.test(path);
-  cpSync(library, join(layer, library), { recursive: true, verbatimSymlinks: true, filter });
+  const unused = /\/(config-[^/]+|__pycache__|site-packages|test|idlelib|ensurepip|_(tkinter|test)[^/]*\.so)$/;
+  cpSync(join(conda, library), copy, { recursive: true, filter: (path) => !unused.test(path) });
   // Layers have no file times, so bytecode that is validated by time would be compiled again at every start.
   const options = ['-qf', '--invalidation-mode', 'unchecked-hash', '-s', layer, '-p', '/'];
-  execFileSync(program, ['-m', 'compileall', ...options, join(layer, library)]);
-  copyLibraries(layer, globSync(`${library}/lib-dynload/*.so`));
+  execFileSync(program, ['-m', 'compileall', ...options, copy]);
+  // Only the original modules find their libraries, which they name by a relative path.
+  const modules = globSync('lib-dynload/*.so', { cwd: copy }).map((path) => join(conda, library, path));
+  copyLibraries(layer, modules);
   // Binary wheels link to these.
   for (const name of ['libpthread.so.0', 'libdl.so.2', 'librt.so.1', 'libgcc_s.so.1'])
     copyToLayer(layer, `/lib/x86_64-linux-gnu/${name}`);
 }
 
-/** Writes the layers of the base images into `directory`, from a conda environment and unpacked Debian packages. */
-export function buildBaseLayers(directory: string, conda: string, debian: string): void {
+/** Writes the layers of the base images into `directory`, from conda environments and unpacked Debian packages. */
+export function buildBaseLayers(
+  directory: string,
+  { conda, python, debian }: Record<'conda' | 'python' | 'debian', string>,
+): void {
   const layer = (name: string) => join(directory, name);
   buildBase(layer('base'), join(debian, 'bin/busybox'));
   makeDirectories(directory, 'busybox');
@@ -68,7 +78,7 @@ export function buildBaseLayers(directory: string, conda: string, debian: string
   // Debian's redis-server is a link to this program.
   copyProgram(layer('redis'), join(debian, 'usr/bin/redis-check-rdb'), 'redis-server');
   copyProgram(layer('redis'), join(debian, 'usr/bin/redis-cli'), 'redis-cli');
-  buildPython(layer('python'));
+  buildPython(layer('python'), python);
 }
 
 if (import.meta.main) {

@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheHome } from '../conda.ts';
 
@@ -26,13 +26,17 @@ export function copyToLayer(layer: string, file: string, path = file): void {
   copyFileSync(file, join(layer, path));
 }
 
-/** Copies the shared libraries that the files need into a layer, at the paths that they have on the host. */
+/** Copies the shared libraries that the files need into a layer, where a container's loader finds them. */
 export function copyLibraries(layer: string, files: readonly string[]): void {
   // ldd fails for a static program, which needs no libraries.
   const { stdout } = spawnSync('ldd', files, { encoding: 'utf8' });
   const missing = /(\S+) => not found/.exec(stdout);
   if (missing) throw new Error(`${files[0]} needs ${missing[1]}. Install its package on the host.`);
-  for (const library of new Set(stdout.match(/(?<=\s)\/\S+(?= \(0x)/g))) copyToLayer(layer, library);
+  for (const library of new Set(stdout.match(/(?<=\s)\/\S+(?= \(0x)/g))) {
+    // An image has no ld.so.cache, so a library from elsewhere, such as a compiler's, goes to a default directory.
+    const isSystemLibrary = /^(\/usr)?\/lib(64)?\//.test(library);
+    copyToLayer(layer, library, isSystemLibrary ? library : `/usr/lib/${basename(library)}`);
+  }
 }
 
 /** Copies a program to `/usr/bin/NAME` in a layer, with its libraries. */

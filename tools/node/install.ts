@@ -4,7 +4,7 @@ import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, renameSync,
 import { join } from 'node:path';
 import { cacheHome, ensureCondaEnvironment, runInstaller } from '../conda.ts';
 import { withFileLock } from '../file-lock.ts';
-import { buildBaseLayers } from './base-images.ts';
+import { buildBaseLayers, pythonVersion } from './base-images.ts';
 
 const cache = join(cacheHome, 'mendgate-node');
 
@@ -19,7 +19,7 @@ const condaPackages = [
   'docker-compose=2.26',
 ];
 const hostPackages = [
-  ...['iptables', 'iproute2', 'procps', 'python3'],
+  ...['iptables', 'iproute2', 'procps'],
   ...['libdevmapper1.02.1', 'libjemalloc2', 'liblzf1', 'libatomic1', 'libpcre2-8-0'],
 ];
 const serverPackages = [
@@ -31,6 +31,8 @@ const serverPackages = [
 export interface NodeTools {
   /** A conda environment with Kubernetes, etcd, CoreDNS, runc, Helm and Compose. */
   readonly conda: string;
+  /** A conda environment with pip and the Python of the layer `python`. */
+  readonly python: string;
   /** Unpacked Debian packages. */
   readonly debian: string;
   /** The Prometheus program. */
@@ -102,11 +104,14 @@ export function unpackWithDependencies(layer: string, packages: readonly string[
 export function ensureNodeTools(): NodeTools {
   const conda = getCachePath('conda', condaPackages.join());
   ensureCondaEnvironment(conda, condaPackages);
+  const python = getCachePath('python', pythonVersion);
+  ensureCondaEnvironment(python, [`python=${pythonVersion}`, 'pip']);
   ensureHostPackages(hostPackages);
   const debian = ensureUnpackedPackages(serverPackages);
-  const recipe = readFileSync(join(import.meta.dirname, 'base-images.ts'), 'utf8');
-  const layers = ensureCachedDirectory('layers', conda + debian + recipe, (directory) =>
-    buildBaseLayers(directory, conda, debian),
+  const recipe = ['base-images.ts', 'images.ts'].map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'));
+  const layers = ensureCachedDirectory('layers', conda + debian + recipe.join(), (directory) =>
+    buildBaseLayers(directory, { conda, python, debian }),
   );
-  return { conda, debian, layers, prometheus: join(ensureUnpackedPackages(['prometheus']), 'usr/bin/prometheus') };
+  const prometheus = join(ensureUnpackedPackages(['prometheus']), 'usr/bin/prometheus');
+  return { conda, python, debian, layers, prometheus };
 }

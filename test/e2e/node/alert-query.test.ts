@@ -45,7 +45,7 @@ h.ThreadingHTTPServer(("", 8080), Metrics).serve_forever()`;
 async function deploy(name: string, cache: string): Promise<void> {
   const container = {
     name,
-    image: 'python:3.11',
+    image: 'python:3.15',
     command: ['python3', '-c', application],
     env: [{ name: 'PRICE_CACHE', value: cache }],
     readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 },

@@ -38,7 +38,7 @@ const cache = 'import http.server as h; data = b"x" * (80 << 20); h.test(h.Simpl
 const faults: { name: string; healthy: Partial<V1Container>; broken: Partial<V1Container>; reason: string }[] = [
   {
     name: 'out-of-memory',
-    healthy: { image: 'python:3.11', command: ['python3', '-c', cache], ...limit('256Mi') },
+    healthy: { image: 'python:3.15', command: ['python3', '-c', cache], ...limit('256Mi') },
     broken: limit('64Mi'),
     reason: 'OOMKilled',
   },

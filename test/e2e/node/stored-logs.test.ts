@@ -23,7 +23,7 @@ const job = {
   kind: 'Job',
   metadata: { namespace, name: 'report' },
   // The Job controller deletes the pod when it gives up.
-  spec: { backoffLimit: 2, template: buildPod('report', 'python:3.11', python, 'OnFailure') },
+  spec: { backoffLimit: 2, template: buildPod('report', 'python:3.15', python, 'OnFailure') },
 };
 const deployment = {
   apiVersion: 'apps/v1',

@@ -15,6 +15,7 @@ import { basename, join } from 'node:path';
 import { runInstaller } from '../../../conda.ts';
 import { ensureGitea } from '../../../gitops/install.ts';
 import { ensureGitOpsTools } from '../../../node/argo-cd.ts';
+import { pythonVersion } from '../../../node/base-images.ts';
 import { copyLibraries, copyProgram, copyToLayer, pushImage } from '../../../node/images.ts';
 import {
   ensureCachedDirectory,
@@ -27,23 +28,18 @@ import { ensureCertificates } from '../partner.ts';
 import { type Program, readSource } from './application.ts';
 import { allApplications } from './registry.ts';
 
-const pythonPackages = [
-  'flask==3.1.3',
-  'gunicorn==27.0.1',
-  'psycopg2-binary==2.9.13',
-  'redis==8.2.1',
-  'async-timeout==5.0.1',
-];
+const pythonPackages = ['flask==3.1.3', 'gunicorn==27.0.1', 'psycopg2-binary==2.9.13', 'redis==8.2.1'];
 const nodePackages = ['ioredis@6.2.0'];
 const postgres = '/usr/lib/postgresql/15';
 
 function buildPythonPackages(layer: string): void {
+  const python = join(ensureNodeTools().python, 'bin/python3');
   const target = join(layer, 'packages');
-  const options = ['--quiet', '--no-compile', '--only-binary=:all:', '--python-version=3.11', `--target=${target}`];
-  runInstaller('python3', ['-m', 'pip', 'install', ...options, ...pythonPackages]);
+  const options = ['--quiet', '--no-compile', '--only-binary=:all:', `--target=${target}`];
+  runInstaller(python, ['-m', 'pip', 'install', ...options, ...pythonPackages]);
   // Layers have no file times, so bytecode that is validated by time would be compiled again at every start.
   const compile = ['-qf', '--invalidation-mode', 'unchecked-hash', '-s', layer, '-p', '/', target];
-  runInstaller('/usr/bin/python3.11', ['-m', 'compileall', ...compile]);
+  runInstaller(python, ['-m', 'compileall', ...compile]);
 }
 
 function buildNode(layer: string): void {
@@ -147,7 +143,10 @@ export function ensureLayers() {
   const postgresClients = ensure('postgres-clients', '', buildPostgresClients);
   return {
     base: join(layers, 'base'),
-    python: [join(layers, 'python'), ensure('python-packages', pythonPackages.join(), buildPythonPackages)],
+    python: [
+      join(layers, 'python'),
+      ensure('python-packages', pythonVersion + pythonPackages.join(), buildPythonPackages),
+    ],
     node: ensure('nodejs', process.version + nodePackages.join(), buildNode),
     postgres: [ensure('postgres', readSource('shop/postgres.sh'), buildPostgres), postgresClients],
     booking: ensure('booking', readSource('travel/booking.go'), buildBooking),
