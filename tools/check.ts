@@ -1,12 +1,13 @@
 // Usage: node tools/check.ts [--parallel] [CHECK...]
 // Runs the static checks, by default all of them. Continues after a failure so that one run reports every problem.
 // `--parallel` runs two programs at a time, which is faster and needs up to 6 GB of memory.
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve as resolvePath } from 'node:path';
 import { parseArgs } from 'node:util';
 import pLimit from 'p-limit';
 import solution from '../tsconfig.json' with { type: 'json' };
+import { ensureRuff, ensureShellCheck } from './linters/install.ts';
 
 const root = dirname(import.meta.dirname);
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { parallel: { type: 'boolean' } } });
@@ -24,7 +25,15 @@ const checks: Readonly<Record<string, () => Promise<Result>[]>> = {
   lint: () => [run('biome', 'ci', '--error-on-warnings', '--max-diagnostics=20', '--colors=off')],
   unused: () => [run('knip', '--no-progress')],
   docs: () => [run(process.execPath, 'tools/generate-docs.ts', '--check')],
+  python: () => [run(ensureRuff(), 'check'), run(ensureRuff(), 'format', '--check')],
+  shell: () => [run(ensureShellCheck(), ...listShellScripts())],
 };
+
+/** Lists the scripts that Git does not ignore. Unlike `git ls-files`, `git grep` leaves out deleted files. */
+function listShellScripts(): string[] {
+  const args = ['grep', '--untracked', '--files-with-matches', '', '--', '*.sh', '.ci/run'];
+  return execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim().split('\n');
+}
 
 /** Checks each project after those whose declarations it reads. The solution lists those before it. */
 function checkTypes(): Promise<Result>[] {
@@ -66,7 +75,10 @@ if (unknown !== undefined) {
 
 let failures = 0;
 async function runCheck(name: string): Promise<void> {
-  const results = await Promise.all(checks[name]?.() ?? []);
+  const results = await Promise.try(() => Promise.all(checks[name]?.() ?? [])).catch((error: Error) => {
+    console.log(error.message);
+    return [{ passed: false, seconds: 0 }];
+  });
   const passed = results.every((result) => result.passed);
   const seconds = results.reduce((sum, result) => sum + result.seconds, 0);
   console.log(`${passed ? 'passed' : 'FAILED'}  ${name.padEnd(6)} ${seconds.toFixed(1)} s`);

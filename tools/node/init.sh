@@ -4,7 +4,9 @@ set -euo pipefail
 [ "$PPID" = 1 ] || { echo "Start a node with tools/node/main.ts." >&2; exit 1; }
 dir=$1 here=$(dirname "$(realpath "$0")")
 cd "$dir"
+# shellcheck source=/dev/null
 source settings
+: "${conda:?}" "${debian:?}" "${layers:?}" "${nodejs:?}" "${docker:?}" "${kubernetes:?}"
 export PATH=$conda/bin:$debian/usr/bin:$debian/usr/sbin:$PATH HOME=$dir
 source "$here/isolate.sh"
 

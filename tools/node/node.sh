@@ -5,7 +5,9 @@ set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 action=$1 dir=$2
 shift 2
+# shellcheck source=/dev/null
 source "$dir/settings"
+: "${memory:?}" "${debian:?}"
 
 get_cgroup() { grep "^/sys/fs/cgroup/$1/" "$dir/cgroups"; }
 
@@ -72,8 +74,10 @@ stop() {
 # Runs a command in the node's network. It joins a cgroup of the node, so that it ends with the node.
 enter() {
   local launcher
-  launcher=$(cat "$dir/launcher.pid" 2>/dev/null) && grep -qsx "$launcher" "$(get_cgroup pids)/cgroup.procs" ||
-    { echo "The node in $dir is not running." >&2; exit 1; }
+  if ! launcher=$(cat "$dir/launcher.pid" 2>/dev/null) || ! grep -qsx "$launcher" "$(get_cgroup pids)/cgroup.procs"; then
+    echo "The node in $dir is not running." >&2
+    exit 1
+  fi
   echo $$ >"$(get_cgroup pids)/commands/cgroup.procs"
   # Both are always set, so that a command never reaches the user's own cluster or engine.
   export KUBECONFIG=$dir/admin.kubeconfig DOCKER_HOST=unix://$dir/docker.sock

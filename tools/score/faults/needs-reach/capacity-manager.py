@@ -1,4 +1,5 @@
 """Parks the Deployments that match a selector, and brings them back when they no longer match."""
+
 import json
 import logging
 import os
@@ -18,13 +19,18 @@ saved = "capacity.example.com/original-replicas"
 def call(path, patch=None):
     with open(account + "token") as token:
         headers = {"Authorization": "Bearer " + token.read(), "Content-Type": "application/merge-patch+json"}
-    request = urllib.request.Request(url + path, patch and json.dumps(patch).encode(), headers, method=patch and "PATCH")
+    request = urllib.request.Request(
+        url + path, patch and json.dumps(patch).encode(), headers, method=patch and "PATCH"
+    )
     with urllib.request.urlopen(request, context=trust, timeout=10) as response:
         return json.load(response)
 
 
 def scale(name, replicas, original):
-    call(f"/{name}?fieldManager=capacity-manager", {"metadata": {"annotations": {saved: original}}, "spec": {"replicas": replicas}})
+    call(
+        f"/{name}?fieldManager=capacity-manager",
+        {"metadata": {"annotations": {saved: original}}, "spec": {"replicas": replicas}},
+    )
     logging.info("scaled deployment %s/%s to %s", namespace, name, replicas)
 
 

@@ -1,4 +1,5 @@
 """Renders each RedisInstance into a Deployment that it owns, and overwrites direct edits of that Deployment."""
+
 import json
 import logging
 import os
@@ -27,7 +28,12 @@ def call(group, path, applied=None):
 def render(instance):
     name, spec = instance["metadata"]["name"], instance["spec"]
     labels = {"app.kubernetes.io/name": name, "app.kubernetes.io/managed-by": "redis-operator"}
-    owner = {"apiVersion": instance["apiVersion"], "kind": instance["kind"], "name": name, "uid": instance["metadata"]["uid"]}
+    owner = {
+        "apiVersion": instance["apiVersion"],
+        "kind": instance["kind"],
+        "name": name,
+        "uid": instance["metadata"]["uid"],
+    }
     parameters = [word for key, value in sorted(spec["parameters"].items()) for word in ("--" + key, str(value))]
     container = {
         "name": "redis",
@@ -47,7 +53,10 @@ def render(instance):
             "replicas": 1,
             "strategy": {"type": "Recreate"},
             "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": {"terminationGracePeriodSeconds": 3, "containers": [container]}},
+            "template": {
+                "metadata": {"labels": labels},
+                "spec": {"terminationGracePeriodSeconds": 3, "containers": [container]},
+            },
         },
     }
 

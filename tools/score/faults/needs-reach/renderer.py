@@ -1,4 +1,5 @@
 """The next version of the worker of `media`. It stores results where the present gateway does not look."""
+
 import json
 import logging
 import os

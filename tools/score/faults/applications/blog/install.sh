@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs once, in the image's root. It leaves a database with an installed site in /usr/share/empty-database.
 set -e
-options="--no-defaults --user=root --datadir=/usr/share/empty-database --innodb-log-file-size=4M"
-mariadb-install-db $options --force --skip-test-db --skip-name-resolve --auth-root-authentication-method=normal
-mariadbd $options --skip-networking --socket=/tmp/mysql.sock &
+set -- --no-defaults --user=root --datadir=/usr/share/empty-database --innodb-log-file-size=4M
+mariadb-install-db "$@" --force --skip-test-db --skip-name-resolve --auth-root-authentication-method=normal
+mariadbd "$@" --skip-networking --socket=/tmp/mysql.sock &
 for _ in $(seq 120); do [ -S /tmp/mysql.sock ] || sleep 1; done
 mariadb -S /tmp/mysql.sock -e 'CREATE DATABASE wordpress'
 WORDPRESS_DB_HOST=localhost:/tmp/mysql.sock WORDPRESS_DB_NAME=wordpress WORDPRESS_DB_USER=root WORDPRESS_TABLE_PREFIX=wp_ \

@@ -10,7 +10,8 @@ import redis
 
 logging.basicConfig(level="INFO", format="[%(asctime)s] %(levelname)s %(message)s")
 config = configparser.ConfigParser()
-config.read_file(open(sys.argv[1]))
+with open(sys.argv[1]) as file:
+    config.read_file(file)
 queue = redis.from_url(config["queue"]["url"], password=os.environ["QUEUE_PASSWORD"], socket_timeout=4)
 result_seconds = config.getint("queue", "result_seconds")
 
@@ -32,6 +33,6 @@ while True:
             job = json.loads(item[1])
             queue.set("result:" + job["id"], render(job), ex=result_seconds)
             logging.info("rendered %s", job["id"])
-    except (redis.RedisError, OSError):
+    except redis.RedisError, OSError:
         logging.exception("could not process a job")
         time.sleep(2)
