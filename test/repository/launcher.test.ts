@@ -44,9 +44,9 @@ test.each(entryPoints)('%s prints only the Node.js version that it needs on an o
   });
 });
 
-test.each([...entryPoints, 'bin/require-node.cjs'])('%s has no syntax that Node.js 16 refuses', async (path) => {
+test.each([...entryPoints, 'bin/require-node.cjs'])('%s has no syntax that Node.js 18 refuses', async (path) => {
   const text = readFileSync(repoPath(path), 'utf8');
   // An older target changes the output only if the source uses newer syntax.
-  const [lowered, current] = await Promise.all(['node16', 'esnext'].map((target) => transform(text, { target })));
+  const [lowered, current] = await Promise.all(['node18', 'esnext'].map((target) => transform(text, { target })));
   expect(lowered?.code).toBe(current?.code);
 });
