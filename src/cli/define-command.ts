@@ -27,8 +27,6 @@ interface CommandSpec<Usage, Options, Result> {
   alias?: string;
   /** Whether it runs if the parent is given no subcommand. */
   isDefault?: true;
-  /** Whether the parent's help omits it. */
-  isHidden?: true;
   arguments?: { [Name in keyof Arguments<Usage>]?: { description: string; choices?: readonly string[] } };
   options?: readonly Option[];
   /** Values of `--format` besides `table` and `json`. */
@@ -56,7 +54,7 @@ export const defineCommand =
   ): CommandDefinition =>
   (parent) => {
     const { run, print, toJson } = spec;
-    const command = parent.command(spec.usage, { isDefault: spec.isDefault ?? false, hidden: spec.isHidden ?? false });
+    const command = parent.command(spec.usage, { isDefault: spec.isDefault ?? false });
     if (spec.isDefault && command.registeredArguments.length === 0) rejectUnknownSubcommands(parent);
     if (spec.description) command.description(spec.description);
     if (spec.summary) command.summary(spec.summary);

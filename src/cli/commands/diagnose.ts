@@ -41,6 +41,7 @@ interface DiagnoseOptions extends EvidenceOptions {
 }
 
 const diagnosisOptions = [
+  new Option('--plan', 'Also show the fixes with their diffs and commands'),
   new Option('--with-options', 'Also plan the fixes that Mendgate does not recommend').implies({ plan: true }),
   new Option('--explain', 'Say why each finding has its rank and confidence, and why a change was or was not blamed'),
   new Option('--timing', 'Print elapsed time and peak memory to stderr'),
@@ -64,7 +65,7 @@ const diagnosisOptions = [
 /** The `diagnose` command. */
 export const diagnoseCommand = defineCommand({
   usage: 'diagnose',
-  options: [new Option('--plan', 'Also show the fixes with their diffs and commands'), ...diagnosisOptions],
+  options: diagnosisOptions,
   examples: [
     'diagnose --context prod -n shop',
     'diagnose --context prod -n shop --object Deployment/cart --plan',
@@ -75,16 +76,6 @@ export const diagnoseCommand = defineCommand({
     'diagnose --context prod -n shop --llm',
   ],
   run: diagnose,
-  print: printReport,
-  toJson,
-});
-
-/** The `plan` command, which scripts depend on. */
-export const planCommand = defineCommand({
-  usage: 'plan',
-  options: diagnosisOptions,
-  examples: ['plan --snapshot ./dump'],
-  run: (session, options: DiagnoseOptions) => diagnose(session, { ...options, plan: true }),
   print: printReport,
   toJson,
 });

@@ -110,7 +110,6 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'Diagnose a cluster or snapshot, and show the fixes with --plan',
       async () => (await import('./diagnose.ts')).diagnoseCommand,
     ),
-    optional(command('plan', 'The same as `diagnose --plan`', async () => (await import('./diagnose.ts')).planCommand)),
     command(
       'snapshot',
       'Save a redacted cluster snapshot',

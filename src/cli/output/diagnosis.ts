@@ -17,7 +17,7 @@ const compactHeight = 10;
 const minHeight = 30;
 
 /**
- * Formats the result of `diagnose` or `plan`: each problem with its plans, and then what belongs to none of them.
+ * Formats the result of `diagnose`: each problem with its plans, and then what belongs to none of them.
  *
  * @param command - Decides which hints the text ends with.
  */

@@ -83,7 +83,7 @@ export const IncidentOverview = z.strictObject({
 export type IncidentOverview = z.infer<typeof IncidentOverview>;
 nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, and what to do now.');
 
-/** The part of an overview that a finding gives without an incident. `diagnose` and `plan` show one for each problem. */
+/** The part of an overview that a finding gives without an incident. `diagnose` shows one for each problem. */
 export type ProblemSummary = Pick<
   IncidentOverview,
   'title' | 'where' | 'why' | 'isFromLlm' | 'evidence' | 'confidence' | 'seen' | 'next'

@@ -66,7 +66,7 @@ export function prepareMeasurement(env: NodeJS.ProcessEnv, defaultConfig?: strin
 
 type IncidentResult = Awaited<ReturnType<typeof measureIncident>>;
 
-/** Plans an incident as `mendgate plan --snapshot --alert` does, without and with `--llm`. */
+/** Plans an incident as `mendgate diagnose --plan --snapshot --alert` does, without and with `--llm`. */
 async function measureIncident(
   incident: BundledIncident,
   folder: string,

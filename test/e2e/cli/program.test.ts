@@ -208,7 +208,7 @@ describe('--format json', () => {
     [['catalog', 'errors'], 0],
     [['config', 'policy', 'check', 'layers/default-config/policy.json'], 0],
     [['diagnose', '--timing', '--snapshot', 'test/fixtures/snapshots/loose-files'], 1],
-    [['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'], 1],
+    [['diagnose', '--plan', '--snapshot', 'test/fixtures/snapshots/loose-files'], 1],
   ] as const)('%j prints only JSON to stdout', async ([args, code]) => {
     const result = await mendgate('--format', 'json', ...args);
     expect(result.code).toBe(code);
@@ -239,7 +239,7 @@ describe('--format json', () => {
   });
 });
 
-test('plan evaluates policy with high severity because there is no triage result', async () => {
+test('diagnose --plan evaluates policy with high severity because there is no triage result', async () => {
   const policy = JSON.parse(readFileSync(repoPath('layers/default-config/policy.json'), 'utf8')) as Policy;
   const configDir = createTempDir();
   const conditions: Policy['conditions'] = [
@@ -259,7 +259,16 @@ test('plan evaluates policy with high severity because there is no triage result
     .replace('{ name: app,', '{ name: app, resources: { limits: { memory: 128Mi } },');
   writeFileSync(manifest, patched);
   writeFileSync(join(snapshot, 'replicasets.json'), '{"kind":"ReplicaSetList","apiVersion":"apps/v1","items":[]}');
-  const result = await mendgate('--format', 'json', 'plan', '--snapshot', snapshot, '--default-config', configDir);
+  const result = await mendgate(
+    '--format',
+    'json',
+    'diagnose',
+    '--plan',
+    '--snapshot',
+    snapshot,
+    '--default-config',
+    configDir,
+  );
   expect(JSON.parse(result.stdout)).toMatchObject({
     unplanned: [],
     plans: [{ policy: { matched: 'urgent', verdict: 'needs_approval' } }],
@@ -270,7 +279,7 @@ test('colors are disabled when stdout is a pipe', async () => {
   const results = await Promise.all(
     [
       ['diagnose', '--snapshot', 'test/fixtures/snapshots/loose-files'],
-      ['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'],
+      ['diagnose', '--plan', '--snapshot', 'test/fixtures/snapshots/loose-files'],
       ['config', 'policy', 'check', 'layers/default-config/policy.json'],
     ].map((args) => spawnCli(args, { env: { TERM: 'xterm-256color' } })),
   );

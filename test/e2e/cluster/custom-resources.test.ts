@@ -202,7 +202,7 @@ test('without the grant, a user runs the command, and the plan names the grant',
   const snapshot = join(server.data, '..', 'snapshot');
   const source = ['--kubeconfig', controlPlane.kubeconfigs.mendgate, '--context', 'reader', '--cluster', 'prod'];
   await runCli(['snapshot', snapshot, ...source, '--namespace', namespace, `--data=${server.data}`]);
-  const { stdout } = await runCli(['plan', '--snapshot', snapshot]);
+  const { stdout } = await runCli(['diagnose', '--plan', '--snapshot', snapshot]);
   expect(stdout.replace(/\s+/g, ' '), 'a snapshot gives the same plan').toContain(request.plan.title);
 
   // The command names the cluster as the server knows it.

@@ -44,7 +44,11 @@ test.each([
 
 test('--alert needs a readable file and --source', async () => {
   expectCliError(await diagnoseAlert('missing.json'), 2, /cannot read missing.json/);
-  expectCliError(await mendgate('plan', '--snapshot', healthy, '--alert', 'a.json'), 2, /--alert needs --source/);
+  expectCliError(
+    await mendgate('diagnose', '--plan', '--snapshot', healthy, '--alert', 'a.json'),
+    2,
+    /--alert needs --source/,
+  );
 });
 
 test.each([

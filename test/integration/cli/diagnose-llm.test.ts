@@ -41,10 +41,11 @@ test('--llm adds a marked finding and a plan, and nothing is sent without it', a
   expect(unplanned).toEqual([]);
 });
 
-test("plan --llm lists a model's finding without a fix as unplanned", async () => {
+test("diagnose --plan --llm lists a model's finding without a fix as unplanned", async () => {
   const { folder } = await setUp(scriptAgent([], (input) => answerWith(buildFinding(input, { plan: [] }))));
   const { stdout } = await mendgate(
-    'plan',
+    'diagnose',
+    '--plan',
     '--snapshot',
     folder,
     '--object',

@@ -15,9 +15,16 @@ export async function exportIncident(server: Server, id?: string): Promise<strin
   return file;
 }
 
-/** Asserts that `plan` gets the findings of the server's only incident from its export, and returns the JSON output. */
+/** Asserts that `diagnose --plan` gets the findings of the server's only incident from its export, and returns the JSON output. */
 export async function expectExportToMatch(server: Server) {
-  const { stdout, stderr } = await mendgate('plan', '--snapshot', await exportIncident(server), '--format', 'json');
+  const { stdout, stderr } = await mendgate(
+    'diagnose',
+    '--plan',
+    '--snapshot',
+    await exportIncident(server),
+    '--format',
+    'json',
+  );
   expect(stderr).toBe('');
   const output = JSON.parse(stdout);
   const { findings, observations, evidenceGaps } = output.diagnosis;

@@ -10,7 +10,7 @@ import type { IncidentReplay } from '../diagnosis/replay.ts';
 const configFolder = join(import.meta.dirname, '../../../layers/default-config');
 const { config } = readDefaultConfig(configFolder, configFolder);
 
-/** Collects, diagnoses and plans a recorded incident as `mendgate plan --snapshot` does, with the default configuration. */
+/** Collects, diagnoses and plans a recorded incident as `mendgate diagnose --plan --snapshot` does, with the default configuration. */
 export async function planReplay(replay: IncidentReplay): Promise<OfflinePlans & { result: DiagnosisResult }> {
   const state = await collectIncident(replay);
   const result = suggestFixes(diagnose(state, {}), state, config.guardrails);

@@ -78,7 +78,12 @@ const omitCommands = (text: string): string[] =>
     .split('\n');
 
 test('the commands of a plan follow every warning, and their undos come last', async () => {
-  const { stdout } = await mendgate('plan', '--snapshot', repoPath('examples/incidents/two-faults.tar.gz'));
+  const { stdout } = await mendgate(
+    'diagnose',
+    '--plan',
+    '--snapshot',
+    repoPath('examples/incidents/two-faults.tar.gz'),
+  );
   expect(stdout).toMatch(/\n {3}Danger .*\nkubectl .* 2\. .*\nkubectl .*To undo step 2:.*To undo step 1:\n\nkubectl /s);
   expect(stdout).not.toMatch(/\nkubectl .*Warning|Confirm\s+separately/s);
 });
@@ -86,7 +91,12 @@ test('the commands of a plan follow every warning, and their undos come last', a
 test.for(['two-faults', 'memory-leak', 'slow-partner'])(
   'the plan for %s fits on a screen, and says each thing once',
   async (name) => {
-    const { stdout } = await mendgate('plan', '--snapshot', repoPath(`examples/incidents/${name}.tar.gz`));
+    const { stdout } = await mendgate(
+      'diagnose',
+      '--plan',
+      '--snapshot',
+      repoPath(`examples/incidents/${name}.tar.gz`),
+    );
     const lines = omitCommands(stdout);
     expect(lines.length, stdout).toBeLessThanOrEqual(40);
     // Without its label or its sign, a line of the cause's diff would equal one of the plan's.
@@ -115,7 +125,7 @@ test('an evidence gap counts toward the height of the screen', async () => {
   const archive = repoPath('examples/incidents/two-faults.tar.gz');
   execFileSync('tar', ['-xzf', archive, '-C', directory, '--strip-components=1']);
   writeFileSync(join(directory, 'broken.json'), '{');
-  const { stdout } = await mendgate('plan', '--snapshot', directory);
+  const { stdout } = await mendgate('diagnose', '--plan', '--snapshot', directory);
   expect(stdout).toContain('unreadable files: broken.json');
   expect(omitCommands(stdout).length, stdout).toBeLessThanOrEqual(40);
 });
