@@ -4,22 +4,7 @@ import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 
 /** Returns the API path of a collection, object or subresource. */
 export const getApiPath = (kind: Kind, namespace: string | undefined, ...rest: string[]): string =>
-  buildPath(kinds[kind].version, kind, namespace, rest);
-
-/** Fallback versions for Kubernetes 1.24 and earlier. The fields that Mendgate reads are the same. */
-const legacyVersions: Partial<Record<Kind, string>> = {
-  HorizontalPodAutoscaler: 'v2beta2',
-  CronJob: 'v1beta1',
-  PodDisruptionBudget: 'v1beta1',
-  EndpointSlice: 'v1beta1',
-};
-/** Returns the collection path on older clusters, or undefined if the kind has no legacy version. */
-export const getLegacyApiPath = (kind: Kind, namespace: string | undefined): string | undefined =>
-  legacyVersions[kind] === undefined ? undefined : buildPath(legacyVersions[kind], kind, namespace, []);
-
-function buildPath(version: string, kind: Kind, namespace: string | undefined, rest: readonly string[]): string {
-  return [getCollectionPath({ ...kinds[kind], kind, version }, namespace), ...rest.map(validateSegment)].join('/');
-}
+  [getCollectionPath({ ...kinds[kind], kind }, namespace), ...rest.map(validateSegment)].join('/');
 
 /** Returns the API path of an object of any type. */
 export const getObjectPath = (type: ResourceType, { namespace, name }: Omit<ObjectRef, 'kind'>): string =>

@@ -4,7 +4,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
 import { getApiVersion, type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
 import type { ListOptions } from '../../core/platform/ports/cluster.ts';
-import { getApiPath, getLegacyApiPath } from './api-paths.ts';
+import { getApiPath } from './api-paths.ts';
 import type { CallerInfo, RequestLimits } from './connection.ts';
 import type { HttpResponse } from './request.ts';
 import { mapApiError } from './response.ts';
@@ -50,12 +50,11 @@ export async function listAll(
   namespace: string | undefined,
   options: ListOptions = {},
 ): Promise<KubeObject[]> {
-  const paths = { path: getApiPath(kind, namespace), legacyPath: getLegacyApiPath(kind, namespace) };
   return listCollection(
     transport,
     caller,
     limits,
-    { apiVersion: getApiVersion(kind), kind, namespace, ...paths },
+    { apiVersion: getApiVersion(kind), kind, namespace, path: getApiPath(kind, namespace) },
     options,
   );
 }
@@ -66,8 +65,6 @@ export interface Collection {
   kind: string;
   namespace: string | undefined;
   path: string;
-  /** Used if `path` is not served. */
-  legacyPath?: string | undefined;
   /** Selects one object. */
   name?: string | undefined;
   metadataOnly?: boolean | undefined;
@@ -83,7 +80,6 @@ export async function listCollection(
 ): Promise<KubeObject[]> {
   const { kind, namespace } = collection;
   const resource = `${kind} in ${namespace ?? 'all namespaces'}`;
-  let { path: base, legacyPath } = collection;
   const selection = formatSelection(collection.name, selector);
   const accept = collection.metadataOnly ? metadataListType : undefined;
   const objects: KubeObject[] = [];
@@ -96,7 +92,7 @@ export async function listCollection(
   let nextPage: Promise<HttpResponse> | undefined;
   let { pageSize } = limits;
   async function readPage(): Promise<HttpResponse> {
-    const path = `${base}?limit=${pageSize}${selection}${token && `&continue=${encodeURIComponent(token)}`}`;
+    const path = `${collection.path}?limit=${pageSize}${selection}${token && `&continue=${encodeURIComponent(token)}`}`;
     try {
       return await transport.read({ method: 'GET', path, accept, maxBytes: limit?.bytes ?? limits.maxBytes - bytes });
     } catch (error) {
@@ -112,11 +108,6 @@ export async function listCollection(
     // The continue token expired. Restart once, because pages from different resource versions are inconsistent.
     if (response.status === 410 && token !== '' && !restarted) {
       [restarted, bytes, objects.length] = [true, 0, 0];
-      token = '';
-      continue;
-    }
-    if (response.status === 404 && legacyPath !== undefined) {
-      [base, legacyPath] = [legacyPath, undefined];
       token = '';
       continue;
     }

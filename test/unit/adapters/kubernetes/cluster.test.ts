@@ -61,16 +61,11 @@ test.each([
   expect(requests[0]?.url.pathname).toBe(path);
 });
 
-test('falls back to the legacy API version on older clusters', async () => {
+test('a kind that the cluster does not serve is unavailable', async () => {
   const absent = status(404, 'NotFound', 'the server could not find the requested resource');
-  const old = await connectToFakeServer(({ url }) => (url.pathname.includes('/v1beta1/') ? page(0, 1) : absent));
-  expect(await old.cluster.list('CronJob', 'shop')).toMatchObject([{ apiVersion: 'batch/v1', kind: 'CronJob' }]);
-  expect(old.requests.map(({ url }) => url.pathname)).toEqual([
-    '/apis/batch/v1/namespaces/shop/cronjobs',
-    '/apis/batch/v1beta1/namespaces/shop/cronjobs',
-  ]);
-  await expect(old.cluster.list('Deployment')).rejects.toMatchObject({ code: 'Unavailable' });
-  expect(old.requests).toHaveLength(3);
+  const { cluster, requests } = await connectToFakeServer(() => absent);
+  await expect(cluster.list('CronJob', 'shop')).rejects.toMatchObject({ code: 'Unavailable' });
+  expect(requests).toHaveLength(1);
 });
 
 test('restarts a list once, without duplicates, when the continue token expires', async () => {
