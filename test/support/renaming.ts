@@ -34,9 +34,7 @@ function chooseNames(record: ClusterStateRecord): Map<string, string> {
 /** Returns a function that renames the images, Jobs and variables of a record consistently, in the record or in a call. */
 export function createRenamer(record: ClusterStateRecord): <T>(value: T) => T {
   const names = chooseNames(record);
-  const alternatives = [...names.keys()]
-    .sort((a, b) => b.length - a.length)
-    .map((name) => name.replace(/[^\w]/g, '\\$&'));
+  const alternatives = [...names.keys()].sort((a, b) => b.length - a.length).map(RegExp.escape);
   const pattern = new RegExp(`(?<!\\w)(?:${alternatives.join('|') || '(?!)'})(?!\\w)`, 'g');
   const renameText = (text: string) => text.replace(pattern, (name) => names.get(name) ?? name);
   const rename = (value: unknown): unknown => {

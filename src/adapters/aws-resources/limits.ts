@@ -3,7 +3,7 @@ import { type AwsMetric, referencedKinds } from '../../contracts/aws/evidence.ts
 import { httpApi } from '../../contracts/aws/resource-types/api-gateway.ts';
 import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { compileTrustedPattern, escapeRegExp } from '../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import { getOwnAlarmMarker } from '../../contracts/deployment/own-alarms.ts';
 import type { AwsAccount } from '../../core/platform/ports/aws.ts';
 
@@ -44,7 +44,7 @@ export function limitAccount(
   const refuse = (subject: string) =>
     new MendgateError('Forbidden', `${subject} is named like Mendgate's own stack`, 'Look at it in the AWS console.');
   const patterns = logGroups?.map((pattern) =>
-    compileTrustedPattern(`^${pattern.split('*').map(escapeRegExp).join('.*')}$`),
+    compileTrustedPattern(`^${pattern.split('*').map(RegExp.escape).join('.*')}$`),
   );
   return {
     ...account,

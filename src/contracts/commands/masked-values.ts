@@ -3,7 +3,6 @@
 
 import { type Json, mapChildren, type PatchOp } from '../common/json.ts';
 import { anonymousPlaceholder, splitAtPlaceholders } from '../common/placeholders.ts';
-import { escapeRegExp } from '../common/text.ts';
 import type { ObjectRef } from '../kubernetes/core.ts';
 import { describeStale, formatJson, formatWords, quoteLines, requireVariable } from './shell.ts';
 
@@ -90,7 +89,7 @@ function formatRead(path: string, parts: readonly (string | number)[], staleMess
   const names = parts.flatMap((part) => (typeof part === 'number' ? `$secret${part}` : []));
   const fail = `error(${formatJson(staleMessage)})`;
   if (parts.filter((part) => part !== '').length === 1) return `(${path} // ${fail}) as ${names[0]} |`;
-  const pattern = parts.map((part) => (typeof part === 'number' ? `(?<secret${part}>.+?)` : escapeRegExp(part)));
+  const pattern = parts.map((part) => (typeof part === 'number' ? `(?<secret${part}>.+?)` : RegExp.escape(part)));
   const capture = `capture(${formatJson(`(?s)\\A${pattern.join('')}\\z`)})`;
   return `(${path} | ${capture} // ${fail}) as {${[...new Set(names)].join(', ')}} |`;
 }

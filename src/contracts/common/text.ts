@@ -118,9 +118,6 @@ function escapeBytes(text: string): string {
   return `$'${bytes.map((byte) => (byte === 10 ? '\\n' : `\\x${byte.toString(16).padStart(2, '0')}`)).join('')}'`;
 }
 
-/** Escapes a value, so that a regular expression matches it literally. */
-export const escapeRegExp = (value: unknown): string => String(value).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-
 /** Compiles a regular expression that Mendgate's code or its operator wrote. Input in it must have been escaped. */
 export const compileTrustedPattern = (source: string, flags?: string): RegExp => new RegExp(source, flags);
 

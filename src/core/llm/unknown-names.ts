@@ -1,6 +1,5 @@
 // A log can tell a model to advise an attacker's image or host. Such a name is marked.
 
-import { escapeRegExp } from '../../contracts/common/text.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -98,7 +97,7 @@ function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
 
 /** Whether a configuration has a lowercase name, and not only as a part of another. */
 export const hasWholeName = (source: Configuration | undefined, name: string): boolean =>
-  new RegExp(`(?<![\\w.-])${escapeRegExp(name)}(?!\\.?[\\w-])`).test(source?.text ?? '');
+  new RegExp(`(?<![\\w.-])${RegExp.escape(name)}(?!\\.?[\\w-])`).test(source?.text ?? '');
 
 const trimPunctuation = (match: string): string => match.replace(/[.,:]+$/, '');
 

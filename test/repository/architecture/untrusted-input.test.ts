@@ -141,7 +141,8 @@ function listUnescaped(path: string, text: string): string[] {
     let isInCall = false;
     for (let outer = parents.get(node); outer; outer = parents.get(outer)) {
       const callee = isNode(outer.callee) ? outer.callee : undefined;
-      if (callee === node || callee?.name === 'escapeRegExp') return false;
+      if (callee === node || (callee && text.slice(callee.start as number, callee.end as number) === 'RegExp.escape'))
+        return false;
       isInCall ||= callee?.name === 'RegExp';
       // Outside a function, there is no input.
       if (isInCall && /Function/.test(outer.type)) return true;
@@ -153,7 +154,7 @@ function listUnescaped(path: string, text: string): string[] {
     .map(({ name }) => `${path}: ${name}`);
 }
 
-test('a value enters a regular expression only through escapeRegExp, or compileTrustedPattern if it is not input', () => {
+test('a value enters a regular expression only through RegExp.escape, or compileTrustedPattern if it is not input', () => {
   const unescaped = findUsers(/\bRegExp\(/).flatMap((path) => listUnescaped(path, sources.get(path) ?? ''));
   expect(unescaped).toEqual(['src/contracts/common/text.ts: source', 'src/contracts/common/text.ts: flags']);
 });

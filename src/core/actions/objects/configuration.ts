@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { escapeRegExp } from '../../../contracts/common/text.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Action } from '../action.ts';
 import { consumerKinds, restartConsumers } from '../changes/support.ts';
@@ -54,7 +53,7 @@ const setValue: Action<ValueChange> = {
 
 /** Splits text at a host, port or address, but not where it is part of a longer name or number. */
 export const splitAtToken = (text: string, token: string): string[] =>
-  text.split(new RegExp(`(?<![\\w.-])${escapeRegExp(token)}(?![\\w.-])`));
+  text.split(new RegExp(`(?<![\\w.-])${RegExp.escape(token)}(?![\\w.-])`));
 
 const createServiceAccount: Action = {
   id: 'service-account.create',

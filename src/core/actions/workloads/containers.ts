@@ -1,7 +1,6 @@
 import { split } from 'shlex';
 import * as z from 'zod';
 import { labelField } from '../../../contracts/changes/field-label.ts';
-import { escapeRegExp } from '../../../contracts/common/text.ts';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
 import { networkProbeHandlers, probeNames, resolvePort } from '../../evidence/cluster/probes/container-probes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
@@ -32,7 +31,7 @@ const SettingText = z.string().min(1).max(4096);
 
 /** Replaces a whole host, port or word. A user name, password, scheme or URL path with the same text is left alone. */
 function replaceWord(text: string, word: string, replacement: string): string {
-  const pattern = new RegExp(String.raw`(?<![\w.-]|\w/)${escapeRegExp(word)}(?![\w.-]|://|[^\s/,]{0,300}@)`, 'g');
+  const pattern = new RegExp(String.raw`(?<![\w.-]|\w/)${RegExp.escape(word)}(?![\w.-]|://|[^\s/,]{0,300}@)`, 'g');
   return text.replace(pattern, () => replacement);
 }
 

@@ -1,4 +1,3 @@
-import { escapeRegExp } from '../../../contracts/common/text.ts';
 import type { Service } from '../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../cluster/network/resolve.ts';
 import {
@@ -77,7 +76,9 @@ export function inferHost(
 }
 
 const mentionsExternalServer = (log: string, { port }: DataStoreProduct): boolean =>
-  new RegExp(`\\.(?:com|net|io|cloud|tech|internal)(?::|\\W{1,3}port\\W{1,3})${escapeRegExp(port)}\\b`).test(log);
+  new RegExp(`\\.(?:com|net|io|cloud|tech|internal)(?::|\\W{1,3}port\\W{1,3})${RegExp.escape(String(port))}\\b`).test(
+    log,
+  );
 
 /** Whether a data store is named after an unrelated workload, as `keycloak-postgresql` is. */
 function belongsToAnother(cluster: ClusterState, service: Service, client: WorkloadView): boolean {

@@ -1,4 +1,4 @@
-import { compileTrustedPattern, escapeRegExp, findMatches } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, findMatches } from '../../../contracts/common/text.ts';
 import { getSchemePort } from '../cluster/network/address.ts';
 
 /** The host and port that a log line mentions. Either may be absent. */
@@ -107,7 +107,7 @@ export function parseLoggedAddress(line: string): LoggedAddress {
 function inferPort(text: string, host: string): string | undefined {
   const dialed = /\b(?:dial|connect)\S{0,12} (?:tcp )?[\w.-]{1,100}:(\d{1,5})\b/.exec(text)?.[1];
   if (dialed !== undefined) return dialed;
-  const url = new RegExp(`\\b([a-z]{4,10})://[^\\s/]{0,200}${escapeRegExp(host)}(?::${portPattern})?`, 'i');
+  const url = new RegExp(`\\b([a-z]{4,10})://[^\\s/]{0,200}${RegExp.escape(host)}(?::${portPattern})?`, 'i');
   const [, scheme, urlPort] = url.exec(text) ?? [];
   if (urlPort !== undefined) return urlPort;
   const port = scheme === undefined ? undefined : getSchemePort(scheme);

@@ -1,5 +1,5 @@
 import { NotSentError } from '../../../contracts/common/errors.ts';
-import { escapeRegExp, normalizeLine } from '../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../contracts/common/text.ts';
 import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import { type Confirmation, stopChoices } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, RunbookPlanStep } from '../../../contracts/remediation/step.ts';
@@ -27,9 +27,9 @@ export function isSkippable(plan: Plan, { topic }: Confirmation): boolean {
   if (step?.type !== 'runbook.step' || step.definition.uses !== undefined) return false;
   const { id } = step.definition;
   if (id === undefined) return true;
-  const reference = new RegExp(`\\bsteps\\W{1,6}${escapeRegExp(id)}\\b`);
+  const reference = new RegExp(`\\bsteps\\W{1,6}${RegExp.escape(id)}\\b`);
   const guard = new RegExp(
-    `^(\\$\\{\\{)?\\s*has\\(steps\\.${escapeRegExp(id)}\\)(?!.*(\\|\\||\\?|[=!]= *(true|false)))`,
+    `^(\\$\\{\\{)?\\s*has\\(steps\\.${RegExp.escape(id)}\\)(?!.*(\\|\\||\\?|[=!]= *(true|false)))`,
     's',
   );
   const later = steps.slice(index + 1).flatMap((next) => (next.type === 'runbook.step' ? next.definition : []));

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
-import { compileTrustedPattern, escapeRegExp, sanitizeText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { redactionSecretName } from '../../../contracts/deployment/clusters.ts';
 import type { Cluster, Clusters } from '../ports/cluster.ts';
 import type { Secrets } from '../ports/configuration.ts';
@@ -83,7 +83,7 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
     knownPattern ??= compileTrustedPattern(
       [...known]
         .sort((a, b) => b.length - a.length)
-        .map(escapeRegExp)
+        .map(RegExp.escape)
         .join('|'),
       'g',
     );

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { listKnown } from '../../../actions/edit.ts';
@@ -70,9 +69,9 @@ export const outsideLimitRange = defineCause({
         const getBound = (bound: 'min' | 'max', resource: string) =>
           getLimitRangeBound(context, bound, resource) ??
           parseQuantity(
-            new RegExp(`${escapeRegExp(bound)}imum ${escapeRegExp(resource)} usage per Container is (\\w{1,20})`).exec(
-              rejection?.error.detail ?? '',
-            )?.[1],
+            new RegExp(
+              `${RegExp.escape(bound)}imum ${RegExp.escape(resource)} usage per Container is (\\w{1,20})`,
+            ).exec(rejection?.error.detail ?? '')?.[1],
           );
         const maxMemory = getBound('max', 'memory');
         const needsMore = ({ name }: Container) =>

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import { citeObject, citeQuery, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
@@ -111,8 +110,8 @@ export const listenAddressMismatch = defineCause({
       derive: onWorkload(({ container, previous, facts }) => {
         const isLoopback = facts.actualPort === facts.expectedPort;
         const pattern = isLoopback
-          ? new RegExp(`(?:127\\.0\\.0\\.1|localhost)(?=$|:${escapeRegExp(facts.actualPort)}$)`)
-          : new RegExp(`(?<=^|:)${escapeRegExp(facts.actualPort)}$`);
+          ? new RegExp(`(?:127\\.0\\.0\\.1|localhost)(?=$|:${RegExp.escape(String(facts.actualPort))}$)`)
+          : new RegExp(`(?<=^|:)${RegExp.escape(String(facts.actualPort))}$`);
         const matching = (container.env ?? []).filter(({ value }) => pattern.test(value ?? ''));
         const own = matching.filter(({ name }) =>
           /LISTEN|BIND|^(?:(?:HTTP|APP|SERVER|GRPC)_)?(?:PORT|HOST|ADDR(?:ESS)?)$|^ASPNETCORE_/i.test(name),

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { getEndpoint } from '../../../actions/workloads/containers.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
@@ -319,7 +318,7 @@ function callsUndeclaredPort({ podContainer: { pod, spec }, probe }: ProbeContex
     pod.spec.containers.map(({ ports, env, args, command }) => [ports, env, args, command]),
   );
   return (
-    port !== undefined && (spec.ports ?? []).length > 0 && !new RegExp(`\\b${escapeRegExp(port)}\\b`).test(settings)
+    port !== undefined && (spec.ports ?? []).length > 0 && !new RegExp(`\\b${RegExp.escape(port)}\\b`).test(settings)
   );
 }
 

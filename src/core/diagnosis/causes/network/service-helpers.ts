@@ -1,4 +1,3 @@
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import type { Container, KubeObject, Pod, Service } from '../../../../contracts/kubernetes/core.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { filterFailingChecks, listObjectChecks } from '../../../evidence/cluster/probes/checks.ts';
@@ -70,7 +69,9 @@ export function mentionsPort(pod: Pod, port: number): boolean {
       startupProbe,
     ],
   );
-  return new RegExp(`(?<!\\d)${escapeRegExp(port)}(?!\\d)`).test(JSON.stringify([settings, pod.metadata.annotations]));
+  return new RegExp(`(?<!\\d)${RegExp.escape(String(port))}(?!\\d)`).test(
+    JSON.stringify([settings, pod.metadata.annotations]),
+  );
 }
 
 /** Formats a port for display, such as `http 8080` or `dns 53/UDP`. */

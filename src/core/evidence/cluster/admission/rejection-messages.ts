@@ -1,5 +1,3 @@
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
-
 /** A resource that exceeded a quota, with the amounts reported by the API server. */
 export interface QuotaShortage {
   resource: string;
@@ -11,7 +9,7 @@ export interface QuotaShortage {
 /** Parses `requested: pods=1, used: pods=10, limited: pods=10` into one entry per resource. */
 export function parseQuotaShortages(detail: string): QuotaShortage[] {
   const parseSection = (name: string): Map<string, string> => {
-    const text = new RegExp(`\\b${escapeRegExp(name)}: ([^:]{1,600})`).exec(detail)?.[1] ?? '';
+    const text = new RegExp(`\\b${RegExp.escape(name)}: ([^:]{1,600})`).exec(detail)?.[1] ?? '';
     return new Map(
       [...text.matchAll(/([A-Za-z0-9][\w./-]{0,200})=([\w.+-]{0,40}\w)/g)].map(([, key = '', value = '']) => [
         key,

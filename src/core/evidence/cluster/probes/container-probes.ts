@@ -1,4 +1,3 @@
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
 import { getObjectEvents, type NormalizedEvent } from '../../state/events.ts';
 import type { ClusterState, UnknownResult } from '../../types.ts';
@@ -63,7 +62,7 @@ export function isConnectFailure(message: string, port: number | undefined): boo
     return /invalid syntax|couldn'?t find port|invalid port|unknown port|port .{1,20} not found/i.test(message);
   return (
     /connection refused|actively refused|failed to connect service/.test(message) &&
-    new RegExp(`:${escapeRegExp(port)}(?!\\d)`).test(message)
+    new RegExp(`:${RegExp.escape(String(port))}(?!\\d)`).test(message)
   );
 }
 

@@ -1,4 +1,3 @@
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import type { ClusterState } from '../../types.ts';
 import { buildLogQueries, type PodContainer } from '../pods/pod-state.ts';
 import { resolvePort } from './container-probes.ts';
@@ -20,9 +19,9 @@ export function parseListenPorts(log: string): number[] {
 
 /** Whether the log shows the port bound to loopback only, which makes it unreachable from outside the pod. */
 export function isLoopbackOnly(log: string, port: number): boolean {
-  const hosts = [...log.slice(-200_000).matchAll(new RegExp(`(\\S{0,40}):${escapeRegExp(port)}(?!\\d)`, 'g'))].map(
-    ([, host = '']) => host,
-  );
+  const hosts = [
+    ...log.slice(-200_000).matchAll(new RegExp(`(\\S{0,40}):${RegExp.escape(String(port))}(?!\\d)`, 'g')),
+  ].map(([, host = '']) => host);
   const loopbackHosts = hosts.filter((host) => /(?:^|[/[("'])(?:localhost|127\.0\.0\.1|::1)\]?$/.test(host));
   return loopbackHosts.length > 0 && !hosts.some((host) => /(?:^|[/[("'])(?:0\.0\.0\.0|::|\*|)\]?$/.test(host));
 }
@@ -36,7 +35,7 @@ const plaintextRequestError =
 export function servesTls(cluster: ClusterState, { pod, spec }: PodContainer, port: number | string): boolean {
   if (conventionalTlsPort.test(String(port))) return true;
   const tlsListenMessage = new RegExp(
-    `\\b(?:https|tls|ssl)\\b.{0,80}\\b${escapeRegExp(resolvePort(spec, port) ?? '\0')}\\b`,
+    `\\b(?:https|tls|ssl)\\b.{0,80}\\b${RegExp.escape(String(resolvePort(spec, port) ?? '\0'))}\\b`,
     'i',
   );
   return buildLogQueries(pod)

@@ -1,10 +1,9 @@
-import { escapeRegExp } from '../../../../contracts/common/text.ts';
 import { defineRemoteSignatures, type ErrorSignature } from '../signal.ts';
 
 /** Matches an HTTP status near a word that announces one. Part of a time, a name or an amount is no status. */
 const matchStatus = (status: string): RegExp =>
   new RegExp(
-    String.raw`\b(?:status|code|http|error|response)\b.{0,20}(?<!\d[.,:]|\w-)\b${escapeRegExp(status)}\b(?![.,]\d| (?:m?s|(?:milli)?seconds|bytes|[kmg]i?b)\b)`,
+    String.raw`\b(?:status|code|http|error|response)\b.{0,20}(?<!\d[.,:]|\w-)\b${RegExp.escape(status)}\b(?![.,]\d| (?:m?s|(?:milli)?seconds|bytes|[kmg]i?b)\b)`,
     'i',
   );
 
