@@ -13,6 +13,7 @@ import {
   toMillis,
 } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { getUpperMedian } from '../../platform/common/median.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { EvidenceClient, EvidenceScope, SignalBudget } from '../../platform/ports/evidence-sources.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
@@ -22,7 +23,7 @@ import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { signalBudget } from '../collect/run-queries.ts';
 import { alarmSource, interpretAlarm, listViolationTimes, type Reading, runRule } from './read.ts';
-import { findViolationPeriod, getMedian, listTimes, listViolations } from './series.ts';
+import { findViolationPeriod, listTimes, listViolations } from './series.ts';
 
 /** These keep the evidence record well within the size limit of a stored item. */
 const limits = { alerts: 3, series: 3, samples: 240, labels: 4, labelLength: 100, childAlarms: 3, linkLength: 8000 };
@@ -191,7 +192,7 @@ function toResult({ source, rule, reading, range, alarm }: Found, startedAt: Ins
   const violations = listViolations(reading.series, measure.threshold).filter(
     ([time]) => period && time >= period.from && time <= period.to,
   );
-  const value = getMedian(violations.map(([, number]) => number));
+  const value = getUpperMedian(violations.map(([, number]) => number));
   const countViolations = (series: AlertSeries) => listViolations([series], measure.threshold).length;
   const ranked = reading.series.toSorted((a, b) => countViolations(b) - countViolations(a));
   // After a fix, the worst series belong to pods that are gone, so one that goes on is kept too.

@@ -1,4 +1,5 @@
 // Which series belong to an alert, and when they violate its rule.
+
 import {
   type AlertQueryResult,
   type AlertRule,
@@ -8,6 +9,7 @@ import {
 } from '../../../contracts/alerts/query.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
+import { getUpperMedian } from '../../platform/common/median.ts';
 
 type Labels = AlertSeries['labels'];
 
@@ -49,10 +51,6 @@ export function getSpacing(series: readonly AlertSeries[]): number | undefined {
   const times = listTimes(series);
   return times.length < 2 ? undefined : Math.min(...times.slice(1).map((time, index) => time - (times[index] ?? 0)));
 }
-
-/** Returns the median, or undefined for no values. */
-export const getMedian = (values: readonly number[]): number | undefined =>
-  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
 
 const sum = (values: number[]) => values.reduce((total, value) => total + value, 0);
 const aggregates: Record<NonNullable<AlertRule['aggregate']>, (values: number[]) => number> = {
@@ -111,7 +109,7 @@ export function findLastHealthyTime({ rule, series, violation }: AlertQueryResul
   const from = toMillis(violation.from) / 1000;
   const values = series[0]?.values ?? [];
   const earlier = values.filter(([time]) => time < from);
-  const usual = getMedian(earlier.map(([, value]) => value)) ?? threshold.value;
+  const usual = getUpperMedian(earlier.map(([, value]) => value)) ?? threshold.value;
   const getChange = (value: number) => (value === usual ? 0 : (value - usual) / (threshold.value - usual));
   const index = earlier.findLastIndex(([, value]) => getChange(value) < normalShare);
   const [[normalAt] = [], [nextAt = 0, next = usual] = []] = [values[index], values[index + 1]];
@@ -132,7 +130,7 @@ export function findLaterJump({ rule, series, violation }: AlertQueryResult): In
   const { earlier = [], later = [] } = Object.groupBy(series[0]?.values ?? [], ([time]) =>
     time < from ? 'earlier' : 'later',
   );
-  const [usual, present] = [getMedian(earlier.map(([, value]) => value)), later.at(-1)?.[1]];
+  const [usual, present] = [getUpperMedian(earlier.map(([, value]) => value)), later.at(-1)?.[1]];
   if (usual === undefined || present === undefined || present === usual) return undefined;
   const shares = later.map(([time, value]) => ({ time, share: (value - usual) / (present - usual) }));
   const [jump, half] = [normalShare, 0.5].map((least) => shares.find(({ share }) => share >= least)?.time);

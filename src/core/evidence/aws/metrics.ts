@@ -2,6 +2,7 @@ import type { AwsMetric, AwsMetricQuery, Datapoints } from '../../../contracts/a
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import { type AwsRef, type AwsState, awsKinds } from '../../../contracts/aws/resources.ts';
 import { type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { getUpperMedian } from '../../platform/common/median.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../metrics/series-end.ts';
 import { formatMetricValue, formatNumber, type MetricOwner } from './units.ts';
 import { type AwsView, getRecent } from './view.ts';
@@ -59,8 +60,7 @@ export function listMetricQueries(ref: AwsRef, state: AwsState): Map<string, Aws
 export const sum = (points: Datapoints): number => points.reduce((total, { value }) => total + value, 0);
 
 /** Returns the median, or undefined without datapoints. */
-export const median = (points: Datapoints): number | undefined =>
-  points.map(({ value }) => value).sort((a, b) => a - b)[Math.floor(points.length / 2)];
+export const median = (points: Datapoints): number | undefined => getUpperMedian(points.map(({ value }) => value));
 
 /** Returns the time of the last datapoint if the series has stopped. */
 export const findDataEnd = (points: Datapoints, now: Instant): Instant | undefined =>

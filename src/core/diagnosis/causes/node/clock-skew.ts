@@ -2,17 +2,13 @@ import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import {
-  getClockOffsets,
-  getNodeHeartbeatTime,
-  median,
-  nodeLeaseNamespace,
-} from '../../../evidence/cluster/nodes/clocks.ts';
+import { getClockOffsets, getNodeHeartbeatTime, nodeLeaseNamespace } from '../../../evidence/cluster/nodes/clocks.ts';
 import { forNode, getNodeCondition } from '../../../evidence/cluster/nodes/node-view.ts';
 import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
 import { parseLeases } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { getUpperMedian } from '../../../platform/common/median.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 
@@ -108,8 +104,9 @@ function findEventSkew(cluster: ClusterState, name: string): Skew | undefined {
   const offsets = getClockOffsets(cluster);
   const ownOffset = offsets.get(name);
   const others = [...offsets].filter(([host]) => host !== name).map(([, offsetSeconds]) => offsetSeconds);
-  if (ownOffset === undefined || others.length === 0) return undefined;
-  const offsetSeconds = ownOffset - median(others);
+  const usualOffset = getUpperMedian(others);
+  if (ownOffset === undefined || usualOffset === undefined) return undefined;
+  const offsetSeconds = ownOffset - usualOffset;
   if (Math.abs(offsetSeconds) < skewSeconds) return undefined;
   return {
     offsetSeconds,

@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { getUpperMedian } from '../../../platform/common/median.ts';
 import { parseLeases } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
 
@@ -45,15 +46,8 @@ function computeClockOffsets(events: readonly KubeObject[]): Map<string, number>
  */
 function estimateOffset(samples: readonly number[]): number {
   const largest = samples.reduce((max, sample) => Math.max(max, sample));
-  return largest < 0 ? largest : Math.max(0, median(samples));
+  return largest < 0 ? largest : Math.max(0, getUpperMedian(samples) ?? 0);
 }
-
-/**
- * Returns the upper median, or 0 for no values. A library median averages the two middle values, which would give a
- * clock offset that no node has.
- */
-export const median = (numbers: readonly number[]): number =>
-  [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
 
 export const nodeLeaseNamespace = 'kube-node-lease';
 

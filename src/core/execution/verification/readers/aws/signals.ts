@@ -10,9 +10,9 @@ import { formatCount } from '../../../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
-import { getMedian } from '../../../../diagnosis/alert-query/series.ts';
 import { hasBacklog } from '../../../../evidence/aws/queues.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
+import { getUpperMedian } from '../../../../platform/common/median.ts';
 import { listPlanResources } from '../../context.ts';
 import { getUsualShare, measureRequests, minFailures, type RequestCount } from '../../slots.ts';
 import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../../timeline.ts';
@@ -186,7 +186,7 @@ function measureSilence(
 
 function findNorm(counts: readonly RequestCount[], brokenAt: number): Omit<State, 'timeoutSeconds'> {
   // The fault can precede its alert by some minutes, which a median ignores.
-  const usual = getMedian(counts.filter(({ to }) => to <= brokenAt).map(({ failed, total }) => failed / total));
+  const usual = getUpperMedian(counts.filter(({ to }) => to <= brokenAt).map(({ failed, total }) => failed / total));
   return { usualShare: getUsualShare({ failed: usual ?? 0, total: 1 }), wasActive: usual !== undefined };
 }
 
