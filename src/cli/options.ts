@@ -56,14 +56,6 @@ export function readSettingText(name: string, file: string, version?: number): s
 /** Commander option parser that collects the values of a repeatable option. */
 export const collectValues = (value: string, previous: string[] | undefined): string[] => [...(previous ?? []), value];
 
-const unitSeconds: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400 };
-
-/** Parses a duration such as `30m` or `1.5h` to seconds. Returns undefined unless it is positive. */
-export function parseDuration(text: string): number | undefined {
-  const [, amount, unit = ''] = /^(\d{1,7}(?:\.\d+)?)([smhd])$/.exec(text) ?? [];
-  return Math.round(Number(amount) * (unitSeconds[unit] ?? 0)) || undefined;
-}
-
 /** Without these options, diagnosis uses only objects, events and logs. */
 export const evidenceOptions = [
   new Option('--evidence <file>', "YAML list of the cluster's evidence sources"),

@@ -2,6 +2,13 @@ import parseDuration from 'parse-duration';
 import * as z from 'zod';
 import { MendgateError } from '../contracts/common/errors.ts';
 
+/** parse-duration finds a duration in any text, even in a timestamp, so the accepted form is stated here. */
+const durationPattern = /^(?:\d{1,7}(?:\.\d+)?[smhd]){1,4}$/;
+
+/** Parses a duration such as `30m`, `1.5h` or `1h30m` to whole seconds. Returns undefined for any other text. */
+export const parseSeconds = (text: string): number | undefined =>
+  durationPattern.test(text) ? Math.round(parseDuration(text, 's') ?? 0) : undefined;
+
 /**
  * Parses the next local `HH:MM` after `from`, a delay after `from` such as `1h30m`, or an RFC 3339 timestamp.
  *
@@ -9,7 +16,8 @@ import { MendgateError } from '../contracts/common/errors.ts';
  */
 export function parseRunTime(text: string, from: Date): Date {
   if (z.iso.datetime({ offset: true }).safeParse(text).success) return new Date(text);
-  if (/^(?:\d{1,5}[smhd]){1,4}$/.test(text)) return new Date(from.getTime() + (parseDuration(text) ?? 0));
+  const delaySeconds = parseSeconds(text);
+  if (delaySeconds !== undefined) return new Date(from.getTime() + delaySeconds * 1000);
   const clock = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text);
   if (clock === null)
     throw new MendgateError(

@@ -5,10 +5,10 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, PlatformTime } from '../../contracts/common/time.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
-import { parseDuration } from '../options.ts';
 import { formatChanges } from '../output/changes.ts';
 import { printLine } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
+import { parseSeconds } from '../run-time.ts';
 
 interface ChangesOptions {
   cluster?: string;
@@ -82,7 +82,7 @@ async function readIncidentChanges(client: ApiClient, prefix: string, options: C
 
 function parseTime(option: string, text: string | undefined, now: Instant): Instant | undefined {
   if (text === undefined) return undefined;
-  const seconds = parseDuration(text);
+  const seconds = parseSeconds(text);
   const time = seconds === undefined ? PlatformTime.safeParse(text).data : addSeconds(now, -seconds);
   if (time !== undefined) return time;
   throw new MendgateError(

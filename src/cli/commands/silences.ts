@@ -4,9 +4,10 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatWeekly, parseWeekly } from '../../contracts/common/time.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
-import { collectValues, parseDuration } from '../options.ts';
+import { collectValues } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
+import { parseSeconds } from '../run-time.ts';
 
 interface AddOptions {
   comment: string;
@@ -68,7 +69,7 @@ export const silencesCommand = defineCommand({
             weekly === undefined
               ? undefined
               : (parseWeekly(weekly) ?? refuse(`--weekly ${weekly}`, 'Example: "Sat,Sun 22:00-04:00".')),
-          durationSeconds: parseDuration(duration) ?? refuse(`--duration ${duration}`, 'Examples: 30m, 2h, 7d.'),
+          durationSeconds: parseSeconds(duration) || refuse(`--duration ${duration}`, 'Examples: 30m, 2h, 7d.'),
           startsAt: start,
           comment,
         };

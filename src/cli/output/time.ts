@@ -1,4 +1,4 @@
-import { formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
+import { formatRoughDuration, formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
 import { getHostTimeZone, localizeTimes } from '../../contracts/common/time-zone.ts';
 
 /** Rewrites the times in a sentence of Mendgate's for the terminal's time zone. Do not pass a quote, diff or command. */
@@ -22,17 +22,9 @@ export const humanizeTimes = (text: string, now: Instant): string =>
     })
     .replace(
       secondsPattern,
-      (_, preposition: string, seconds: string) => `${preposition} ${formatDuration(Number(seconds))}`,
+      (_, preposition: string, seconds: string) => `${preposition} ${formatRoughDuration(Number(seconds))}`,
     );
 
 /** Formats the time elapsed between `instant` and `now` (epoch milliseconds). */
-export const formatAge = (instant: string, now: number): string => formatDuration((now - Date.parse(instant)) / 1000);
-
-/** Formats seconds as a rounded duration, such as `45 s`, `4 min` or `3 d`. */
-function formatDuration(totalSeconds: number): string {
-  const seconds = Math.max(0, Math.round(totalSeconds));
-  if (seconds < 90) return `${seconds} s`;
-  if (seconds < 5400) return `${Math.round(seconds / 60)} min`;
-  if (seconds < 172_800) return `${Math.round(seconds / 3600)} h`;
-  return `${Math.round(seconds / 86_400)} d`;
-}
+export const formatAge = (instant: string, now: number): string =>
+  formatRoughDuration((now - Date.parse(instant)) / 1000);

@@ -78,6 +78,15 @@ export function formatDuration(seconds: number): string {
   return `${s} s`;
 }
 
+/** Formats seconds in one unit, for an age or an estimate, such as `45 s`, `4 min` or `3 d`. */
+export function formatRoughDuration(totalSeconds: number): string {
+  const seconds = Math.max(0, Math.round(totalSeconds));
+  if (seconds < 90) return `${seconds} s`;
+  if (seconds < 5400) return `${Math.round(seconds / 60)} min`;
+  if (seconds < 172_800) return `${Math.round(seconds / 3600)} h`;
+  return `${Math.round(seconds / 86_400)} d`;
+}
+
 /** Sorts records oldest first. */
 export const compareByTime = (a: { at: Instant }, b: { at: Instant }): number => toMillis(a.at) - toMillis(b.at);
 

@@ -1,4 +1,4 @@
-import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
+import { formatRoughDuration, type Instant, parseInstant } from '../../../../contracts/common/time.ts';
 import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../../evidence/cluster/pods/resources.ts';
@@ -112,7 +112,7 @@ const reportRepeatedOomKills = (
     evidence: [
       {
         from: citeObject(podContainer.pod),
-        message: `container ${podContainer.spec.name} was OOMKilled ${restarts} times, every ${formatHours(intervalSeconds / 3600)}, last at ${last}`,
+        message: `container ${podContainer.spec.name} was OOMKilled ${restarts} times, every ${formatRoughDuration(intervalSeconds)}, last at ${last}`,
       },
     ],
     facts: {},
@@ -126,10 +126,11 @@ function formatGrowth(
 ): string {
   const resetText = resets === 0 ? '' : `, dropped ${resets === 1 ? 'once' : `${resets} times`} and grew again`;
   const forecast =
-    limit === undefined || hours === undefined ? '' : ` of ${formatBytes(limit)}, full in ${formatHours(hours)}`;
+    limit === undefined || hours === undefined
+      ? ''
+      : ` of ${formatBytes(limit)}, full in ${formatRoughDuration(hours * 3600)}`;
   return `memory grows by ${formatBytes(slope * 3600)} an hour, now ${formatBytes(current)}${forecast}${resetText}`;
 }
-const formatHours = (hours: number): string => (hours < 2 ? `${Math.round(hours * 60)} min` : `${Math.round(hours)} h`);
 
 /** Above this fraction of the limit, one large request can cause an OOM kill. */
 const nearLimitRatio = 0.85;

@@ -1,3 +1,4 @@
+import { formatRoughDuration } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
@@ -118,7 +119,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
       const forecast =
         remainingSeconds === undefined || used >= fullPercent
           ? ''
-          : `, full in ${formatDuration(remainingSeconds)} at the current rate`;
+          : `, full in ${formatRoughDuration(remainingSeconds)} at the current rate`;
       return createFinding({
         view: candidate,
         confidence: used >= fullPercent ? 'confirmed' : 'likely',
@@ -136,8 +137,6 @@ function estimateSecondsUntilFull({ samples }: Metric, used: number): number | u
   if (first === undefined || last === undefined || last[1] - first[1] < minGrowthPoints) return undefined;
   return ((100 - used) * (last[0] - first[0])) / (last[1] - first[1]);
 }
-const formatDuration = (seconds: number): string =>
-  seconds < 2 * 24 * 3600 ? `${Math.max(1, Math.round(seconds / 3600))} h` : `${Math.round(seconds / 86_400)} days`;
 
 /** Returns undefined if StorageClasses cannot be listed. */
 function isExpandable(cluster: ClusterState, candidate: KubeObject): boolean | undefined {

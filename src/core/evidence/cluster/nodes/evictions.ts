@@ -5,7 +5,7 @@ import type { KubeEvent, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { Evidence, Grade } from '../../finding.ts';
-import { toObjectKey, toTargetKey } from '../../format.ts';
+import { formatBytes, toObjectKey, toTargetKey } from '../../format.ts';
 import { normalizeEvent } from '../../state/events.ts';
 import { memoizeByState } from '../../state/list-cache.ts';
 import { asRecord, parseEvents, parsePods } from '../../state/parse.ts';
@@ -68,9 +68,6 @@ const listUsage = ({ message = '' }: { message?: string | undefined }) =>
 /** Returns how many bytes the pods of some evictions used beyond their requests. */
 export const measureExcess = (evictions: readonly { message?: string | undefined }[]): number =>
   evictions.flatMap(listUsage).reduce((sum, { excess }) => sum + excess, 0);
-
-const formatBytes = (bytes: number): string =>
-  bytes < 2 ** 30 ? `${(bytes / 2 ** 20).toFixed(1)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 
 /** Lists the largest evicted consumer of each node that was low on a resource. */
 export const listConsumers = memoizeByState((cluster, resource: MeasuredResource): Consumer[] =>
