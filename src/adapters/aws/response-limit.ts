@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 
 /** Position of {@link limitResponseSize} in a client's middleware stack: it must see the body before the deserializer. */
 export const beforeParsing = { step: 'deserialize', priority: 'low' } as const;
@@ -14,13 +15,8 @@ export function limitResponseSize(maxBytes: number, createError: () => Error) {
     async (args: Args): Promise<Result> => {
       const result = await next(args);
       const response = result.response as { body: AsyncIterable<Buffer> };
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      for await (const chunk of response.body) {
-        bytes += chunk.length;
-        if (bytes > maxBytes) throw createError();
-        chunks.push(chunk);
-      }
+      const chunks = await readWithinLimit(response.body, maxBytes);
+      if (chunks === undefined) throw createError();
       response.body = Readable.from(chunks);
       return result;
     };

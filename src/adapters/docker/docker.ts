@@ -7,9 +7,9 @@ import pRetry from 'p-retry';
 import * as z from 'zod';
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { parseJson } from '../../contracts/common/json.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { ContainerMetrics, ContainerState } from '../../contracts/probes/observations.ts';
 import type { ContainerReader, Docker } from '../../core/platform/ports/probes.ts';
-import { createCallBudget } from '../shared/call-budget.ts';
 
 type Call = <T>(send: (client: Dockerode, options: { abortSignal: AbortSignal }) => Promise<T>) => Promise<T>;
 
@@ -201,6 +201,9 @@ const ContainerEvent = z.object({
   Actor: z.object({ Attributes: z.object({ exitCode: z.string().optional() }) }),
 });
 
+const maxEventBytes = 4_000_000;
+const maxEvents = 1000;
+
 /**
  * A restart clears `OOMKilled`, so a container with a restart policy rarely shows it. Only the daemon's last 256 events
  * tell how the previous run ended.
@@ -210,14 +213,12 @@ async function addPreviousOomKill(call: Call, state: ContainerState): Promise<Co
   const filters = { container: [state.id], event: ['start' as const, 'oom' as const, 'die' as const] };
   const query = { since: 1, until: Date.parse(state.startedAt) / 1000, filters };
   const events = await call(async (client, options) => {
-    const chunks: Buffer[] = [];
-    const budget = createCallBudget({ requests: 1, messages: 1000, bytes: 4_000_000 });
-    for await (const chunk of await client.getEvents({ ...options, ...query })) {
-      budget.spend('bytes', chunk.length);
-      chunks.push(Buffer.from(chunk));
-    }
-    const lines = Buffer.concat(chunks).toString().split('\n').filter(Boolean);
-    budget.spend('messages', lines.length);
+    const chunks = await readWithinLimit(await client.getEvents({ ...options, ...query }), maxEventBytes);
+    const lines = Buffer.concat(chunks?.map((chunk) => Buffer.from(chunk)) ?? [])
+      .toString()
+      .split('\n')
+      .filter(Boolean);
+    if (lines.length > maxEvents) return [];
     return lines.map((line) => ContainerEvent.parse(parseJson(line)));
     // A socket proxy may not allow events.
   }).catch(() => []);

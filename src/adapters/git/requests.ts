@@ -3,6 +3,7 @@ import type { Commit } from '../../contracts/changes/commits.ts';
 import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { JsonMeter } from '../../contracts/common/json.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { download } from '../shared/download.ts';
@@ -69,14 +70,9 @@ export async function fetchFromHost(address: string | URL, { method, headers, bo
 }
 
 async function readBody(response: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response) {
-    bytes += chunk.length;
-    if (bytes > maxResponseBytes)
-      throw new MendgateError('TooLarge', 'the response is larger than 4 MiB', 'Edit the file manually.');
-    chunks.push(chunk);
-  }
+  const chunks = await readWithinLimit(response, maxResponseBytes);
+  if (chunks === undefined)
+    throw new MendgateError('TooLarge', 'the response is larger than 4 MiB', 'Edit the file manually.');
   return Buffer.concat(chunks);
 }
 

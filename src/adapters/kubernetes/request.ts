@@ -3,6 +3,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { performance } from 'node:perf_hooks';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { RequestLimits } from './connection.ts';
 
 /** A request to the API server. */
@@ -101,30 +102,25 @@ async function readBody(response: IncomingMessage, { maxBytes }: HttpRequest): P
   let stream: Readable = response;
   if (response.headers['content-encoding'] === 'gzip') {
     const gunzip = createGunzip();
-    // The loop below handles stream errors.
+    // The reader of the last stream receives the errors of both.
     pipeline(response, gunzip, () => {});
     stream = gunzip;
   }
   const startedAt = performance.now();
   const loopAtStart = performance.eventLoopUtilization();
-  const chunks: Buffer[] = [];
-  let bytes = 0;
   try {
-    for await (const chunk of stream) {
-      bytes += (chunk as Buffer).length;
-      if (bytes > maxBytes) return { is: 'too-large' };
-      chunks.push(chunk as Buffer);
-    }
+    const chunks = await readWithinLimit<Buffer>(stream, maxBytes);
+    if (chunks === undefined) return { is: 'too-large' };
+    const { statusCode: status = 0, headers } = response;
+    const durationMs = performance.now() - startedAt;
+    const idleMs = performance.eventLoopUtilization(loopAtStart).idle;
+    return { is: 'reply', status, headers, body: Buffer.concat(chunks), durationMs, idleMs };
   } catch (error) {
     return toFailure(error);
   } finally {
     // A partially read response would keep its connection out of the pool.
     if (!response.complete) response.destroy();
   }
-  const { statusCode: status = 0, headers } = response;
-  const durationMs = performance.now() - startedAt;
-  const idleMs = performance.eventLoopUtilization(loopAtStart).idle;
-  return { is: 'reply', status, headers, body: Buffer.concat(chunks), durationMs, idleMs };
 }
 
 function toFailure(cause: unknown): RequestOutcome {

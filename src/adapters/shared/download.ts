@@ -1,4 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { Download } from '../../core/platform/ports/git.ts';
 import { sendRequest } from './outbound.ts';
 
@@ -34,13 +35,8 @@ export async function download(
 }
 
 async function readBody(response: AsyncIterable<Buffer>, { host }: URL): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response) {
-    bytes += chunk.length;
-    if (bytes > maxBytes)
-      throw new MendgateError('TooLarge', `a download from ${host} is larger than 48 MiB`, 'Use a smaller source.');
-    chunks.push(chunk);
-  }
+  const chunks = await readWithinLimit(response, maxBytes);
+  if (chunks === undefined)
+    throw new MendgateError('TooLarge', `a download from ${host} is larger than 48 MiB`, 'Use a smaller source.');
   return Buffer.concat(chunks);
 }

@@ -1,4 +1,5 @@
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 
 /** The result of {@link fetchText}. */
 export interface TextResponse {
@@ -76,14 +77,6 @@ function assertValidHeaders(headers: Record<string, string>): void {
 }
 
 async function readBody(response: Response, maxBytes: number): Promise<string | undefined> {
-  const decoder = new TextDecoder();
-  let text = '';
-  let size = 0;
-  for await (const chunk of response.body ?? []) {
-    size += chunk.length;
-    // Exiting the loop closes the connection.
-    if (size > maxBytes) return undefined;
-    text += decoder.decode(chunk, { stream: true });
-  }
-  return text + decoder.decode();
+  const chunks = await readWithinLimit(response.body ?? [], maxBytes);
+  return chunks && new TextDecoder().decode(Buffer.concat(chunks));
 }

@@ -3,6 +3,7 @@ import { open, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { citeFile, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 
@@ -66,9 +67,9 @@ export async function listSnapshotFiles(source: string): Promise<FileList> {
 }
 
 async function readStream(name: string, stream: Readable): Promise<FileList> {
-  const { default: readBody } = await import('raw-body');
-  const content = await readBody(stream, { limit: maxTotalBytes }).finally(() => stream.destroy());
-  return { files: [createMemoryFile(name, content)], unreadable: [] };
+  const chunks = await readWithinLimit<Buffer>(stream, maxTotalBytes);
+  if (chunks === undefined) throw new Error('larger than 512 MB');
+  return { files: [createMemoryFile(name, Buffer.concat(chunks))], unreadable: [] };
 }
 
 /**

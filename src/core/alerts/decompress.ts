@@ -1,4 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { readWithinLimit } from '../../contracts/common/streams.ts';
 import { alertLimits } from './normalize.ts';
 
 /**
@@ -20,20 +21,14 @@ export async function decompressBody(
       `content-encoding: ${JSON.stringify(encoding.slice(0, 40))} is not supported`,
       'Send the body uncompressed or with gzip.',
     );
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  try {
-    for await (const chunk of new Blob([new Uint8Array(body)]).stream().pipeThrough(new DecompressionStream('gzip'))) {
-      size += chunk.length;
-      if (size > alertLimits.bytes) break;
-      reserveMemory?.(chunk.length);
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    if (error instanceof MendgateError) throw error;
-    throw new MendgateError('InvalidInput', 'the body is not valid gzip', 'Compress it or remove content-encoding.');
-  }
-  if (size > alertLimits.bytes)
+  const stream = new Blob([new Uint8Array(body)]).stream().pipeThrough(new DecompressionStream('gzip'));
+  const chunks = await readWithinLimit(stream, alertLimits.bytes, ({ length }) => reserveMemory?.(length)).catch(
+    (error) => {
+      if (error instanceof MendgateError) throw error;
+      throw new MendgateError('InvalidInput', 'the body is not valid gzip', 'Compress it or remove content-encoding.');
+    },
+  );
+  if (chunks === undefined)
     throw new MendgateError(
       'TooLarge',
       `the decompressed body is larger than ${alertLimits.bytes} bytes`,

@@ -1,3 +1,4 @@
+import { readWithinLimit } from '../../../contracts/common/streams.ts';
 import { invalidFile } from './document.ts';
 
 /** A file's content, in pieces of any size. */
@@ -43,14 +44,9 @@ async function* splitPieces(bytes: Bytes): AsyncGenerator<Uint8Array, void> {
  * @throws MendgateError `InvalidInput` if the total length exceeds `maxLength`.
  */
 export async function readAll<T extends { length: number }>(stream: AsyncIterable<T>, maxLength: number): Promise<T[]> {
-  const pieces: T[] = [];
-  let length = 0;
-  for await (const piece of stream) {
-    length += piece.length;
-    if (length > maxLength)
-      throw invalidFile(`The file exceeds the limit of ${maxLength / mib} MiB for its format`, 'Split it.');
-    pieces.push(piece);
-  }
+  const pieces = await readWithinLimit(stream, maxLength);
+  if (pieces === undefined)
+    throw invalidFile(`The file exceeds the limit of ${maxLength / mib} MiB for its format`, 'Split it.');
   return pieces;
 }
 
