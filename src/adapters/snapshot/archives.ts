@@ -7,7 +7,6 @@ import { byCodePoint, createMemoryFile, maxFiles, maxTotalBytes, type SnapshotFi
 import { findKindByFileName } from './kinds.ts';
 import { isContainerLog, maxLogBytes } from './logs.ts';
 import { inProgressFile, manifestFile } from './manifest.ts';
-import { skipDamagedEntries } from './tar-blocks.ts';
 
 /** Most of a bundle is old log lines, which are decompressed but not kept. */
 const maxExpandedBytes = 8 * maxTotalBytes;
@@ -33,10 +32,15 @@ interface Collector {
 }
 type Extractor = (file: SnapshotFile, collector: Collector) => Promise<void>;
 
+/** The entries after a damaged header cannot be found, so nothing says how much of the archive is missing. */
+class DamagedTarError extends Error {
+  override message = 'a tar header is damaged; create the archive again, or extract it first';
+}
+
 /**
  * Replaces tar, gzip and zip files with their entries, recognizing them by content. Nothing is written to disk and
  * links are not followed. A damaged or oversized entry is added to `unreadable`, and the others are used. Nothing can be
- * read after damage in a gzip stream.
+ * read after damage in a gzip stream, and a tar file with a damaged header is refused as a whole.
  */
 export async function expandArchives(
   files: readonly SnapshotFile[],
@@ -59,6 +63,7 @@ export async function expandArchives(
       if (depth === maxNesting) throw new Error('nested too deeply');
       await extract(file, { open: (path) => collectEntry(path, entries, usage, skip), skip });
     } catch (error) {
+      if (error instanceof DamagedTarError) entries.length = 0;
       report(describeError(error));
     }
     if (skipped > maxReportedParts) report(`and ${skipped - maxReportedParts} more parts`);
@@ -97,9 +102,8 @@ async function selectExtractor(file: SnapshotFile): Promise<Extractor | 'empty' 
     return 'empty';
   }
   if (/\.tar$/i.test(file.path) && file.bytes <= maxEmptyTarBytes && isEmptyTar(await file.read())) return 'empty';
-  // A damaged first member hides the format, but not the other members.
+  // A damaged first member hides the format of a zip file, but not its other members.
   if (/\.zip$/i.test(file.path)) return extractZip;
-  if (/\.tar$/i.test(file.path)) return (_, collector) => extractTar(readChunks(file), collector);
   throw new Error('damaged, or not in tar, gzip or zip format; extract it first');
 }
 
@@ -120,8 +124,7 @@ async function extractGzip(file: SnapshotFile, collector: Collector): Promise<vo
 
 async function extractTar(chunks: AsyncIterable<Buffer>, collector: Collector): Promise<void> {
   const { extract } = await import('tar-stream');
-  const onDamage = (offset: number) => collector.skip(`the entry at byte ${offset}`, 'damaged header');
-  const source = Readable.from(skipDamagedEntries(chunks, onDamage));
+  const source = Readable.from(chunks);
   const archive = extract();
   // Ending instead of destroying the parser keeps the entries that it has buffered.
   source.on('error', () => archive.end(Buffer.alloc(0))).pipe(archive as unknown as NodeJS.WritableStream);
@@ -132,6 +135,8 @@ async function extractTar(chunks: AsyncIterable<Buffer>, collector: Collector): 
       if (item.header.type === 'file') entry.end();
     }
     if (source.errored) throw source.errored;
+  } catch (error) {
+    throw describeError(error).startsWith('Invalid tar header') ? new DamagedTarError() : error;
   } finally {
     source.destroy();
   }

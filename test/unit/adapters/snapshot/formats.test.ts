@@ -283,7 +283,7 @@ describe('single files and archives', () => {
   const pods = Buffer.from(JSON.stringify(podList));
   const zipWith = (name: string, content: Uint8Array) =>
     zipSync({ [name]: content, 'z/shop/pods.json': pods }, { level: 0 });
-  const damagedTar = async () => damage(await createTar({ 'first.json': json, ...bundle }), 'first.json');
+  const damagedTar = async () => damage(await createTar({ ...bundle, 'last.json': json }), 'last.json');
 
   test.for<[string, () => unknown, string]>([
     [
@@ -291,8 +291,7 @@ describe('single files and archives', () => {
       () => damage(zipWith('a.json', Buffer.from('content')), 'content'),
       'a.json',
     ],
-    ['a tar member with a damaged header', damagedTar, 'byte 512: damaged header'],
-    ['the same, compressed', async () => gzipSync(await damagedTar()), 'damaged header'],
+    ['an inner tar file with a damaged header', async () => zipWith('a/more.tar', await damagedTar()), 'more.tar'],
     ['a truncated inner archive', () => zipWith('a/nodes.json.gz', gzipSync(json).subarray(0, 40)), 'nodes.json.gz'],
     ['an inner archive of another format', () => zipWith('a/more.7z', Buffer.from('7z')), 'more.7z'],
     ['an empty file in place of a list', () => zipWith('a/nodes.json.gz', Buffer.alloc(0)), 'is empty'],
@@ -303,14 +302,25 @@ describe('single files and archives', () => {
     expect(await cluster.list('Pod')).toHaveLength(1);
   });
 
-  test.for<[string, () => Promise<Uint8Array> | Uint8Array]>([
-    ['bundle.tar', async () => Buffer.from(await createTar(bundle)).fill('#', 0, 512)],
-    ['bundle.tgz', async () => gzipSync(Buffer.from(await createTar(bundle)).fill(0, 0, 512))],
-    ['bundle.zip', () => Buffer.from(zipWith('a.json', pods)).fill('#', 0, 4)],
-  ])('reads the other members of %s if its first header is lost', async ([name, create]) => {
-    const { cluster, unreadable } = await loadFiles({ [name]: await create() });
+  test('reads the other members of a zip file if its first header is lost', async () => {
+    const { cluster, unreadable } = await loadFiles({
+      'bundle.zip': Buffer.from(zipWith('a.json', pods)).fill('#', 0, 4),
+    });
     expect(unreadable).toHaveLength(1);
     expect(await cluster.list('Pod')).toHaveLength(1);
+  });
+
+  test.for<[string, () => Promise<Uint8Array>]>([
+    ['bundle.tar', damagedTar],
+    ['bundle.tgz', async () => gzipSync(await damagedTar())],
+    ['first-header.tar', async () => (await createTar(bundle)).fill('#', 0, 512)],
+  ])('refuses all of %s, which has a damaged header', async ([name, create]) => {
+    const { cluster, unreadable } = await loadFiles({ [name]: await create() });
+    expect(unreadable).toMatchObject([
+      { source: `file ${name}`, reason: expect.stringMatching(/damaged.*extract it first/) },
+      { source: 'the whole snapshot' },
+    ]);
+    await expect(cluster.list('Pod')).rejects.toMatchObject({ code: 'Unavailable' });
   });
 
   test.for<[string, Uint8Array]>([
