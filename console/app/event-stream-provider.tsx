@@ -2,8 +2,8 @@ import { useQueryClient } from '@tanstack/react-query';
 import { createContext, type ReactNode, useContext, useEffect, useState } from 'react';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StreamEvent } from '../../src/contracts/incidents/event-stream.ts';
+import { type ConnectionState, connectEventStream } from '../../src/contracts/incidents/event-stream-client.ts';
 import { api } from '../api/client.ts';
-import { type ConnectionState, connectEventStream } from '../api/event-stream.ts';
 import { applyEvents, refreshAfterReconnect } from '../api/invalidation.ts';
 
 const Context = createContext<ConnectionState>('connecting');
@@ -30,11 +30,13 @@ export function EventStreamProvider({ site, children }: { site: SiteConfig; chil
           const timeout = setTimeout(run, ms);
           return () => clearTimeout(timeout);
         },
-        random: Math.random,
+        getJitter: Math.random,
       },
       {
-        onStateChange: setState,
-        onOpen: () => void refreshAfterReconnect(client),
+        onStateChange: (next) => {
+          setState(next);
+          if (next === 'live') void refreshAfterReconnect(client);
+        },
         onFrame: (frame) => {
           batch.push(frame);
           timer ??= setTimeout(() => {

@@ -54,9 +54,11 @@ async function runSyncLoop({ client, signal, sync }: WatchOptions, onSynced: () 
   let changes = new Map<string, StreamEvent>();
   let needsFullSync = true;
   let lastFullSyncAt = 0;
+  let isLive = false;
   let wake = new AbortController();
   const stream = openEventStream(client, {
-    onConnectionChange() {
+    onStateChange(state) {
+      isLive = state === 'live';
       needsFullSync = true;
       wake.abort();
     },
@@ -75,7 +77,7 @@ async function runSyncLoop({ client, signal, sync }: WatchOptions, onSynced: () 
       if (await sync(client, batch)) return;
       onSynced();
       // Measure from the last full sync, so that unrelated events cannot postpone it indefinitely.
-      const intervalMs = stream.isOpen() ? pollIntervalMs.connected : pollIntervalMs.disconnected;
+      const intervalMs = isLive ? pollIntervalMs.connected : pollIntervalMs.disconnected;
       const delayMs = Math.max(0, lastFullSyncAt + intervalMs - Date.now());
       if (await sleep(delayMs, AbortSignal.any([signal, wake.signal]))) needsFullSync = true;
     }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type ConnectionState, connectEventStream } from '../../../../console/api/event-stream.ts';
 import { parseStreamEvent, type StreamEvent } from '../../../../src/contracts/incidents/event-stream.ts';
+import { type ConnectionState, connectEventStream } from '../../../../src/contracts/incidents/event-stream-client.ts';
 
 const frame: StreamEvent = {
   tenant: 'default',
@@ -40,13 +40,12 @@ class FakeSocket {
 }
 
 /** Creates an event stream with fake sockets and a manual clock. */
-function createHarness(overrides: { tickets?: () => Promise<string> } = {}) {
+function createHarness(overrides: { tickets?: () => Promise<string | undefined> } = {}) {
   let now = 0;
   let timers: { at: number; run: () => void }[] = [];
   const sockets: FakeSocket[] = [];
   const states: ConnectionState[] = [];
   const frames: StreamEvent[] = [];
-  let opened = 0;
   let tickets = 0;
   const stream = connectEventStream(
     {
@@ -63,12 +62,11 @@ function createHarness(overrides: { tickets?: () => Promise<string> } = {}) {
           timers = timers.filter((item) => item !== timer);
         };
       },
-      random: () => 1,
+      getJitter: () => 1,
     },
     {
       onStateChange: (state) => void states.push(state),
       onFrame: (received) => void frames.push(received),
-      onOpen: () => void opened++,
     },
   );
   const settle = async () => {
@@ -79,7 +77,6 @@ function createHarness(overrides: { tickets?: () => Promise<string> } = {}) {
     sockets,
     states,
     frames,
-    opened: () => opened,
     pendingTimers: () => timers.length,
     settle,
     last: () => sockets.at(-1) as FakeSocket,
@@ -99,7 +96,7 @@ function createHarness(overrides: { tickets?: () => Promise<string> } = {}) {
 }
 
 describe('connectEventStream', () => {
-  test('uses a new ticket and calls onOpen for each connection', async () => {
+  test('uses a new ticket for each connection', async () => {
     const harness = createHarness();
     await harness.settle();
     harness.last().open();
@@ -112,7 +109,6 @@ describe('connectEventStream', () => {
       'ws://localhost/live?ticket=2',
     ]);
     expect(harness.states).toEqual(['connecting', 'live', 'closed', 'live']);
-    expect(harness.opened()).toBe(2);
   });
 
   test('retries indefinitely with capped exponential backoff', async () => {
@@ -144,7 +140,13 @@ describe('connectEventStream', () => {
     expect(harness.states.at(-1)).toBe('live');
   });
 
-  test('sends pings and closes an unresponsive socket', async () => {
+  test('stops when there is no URL to connect to', async () => {
+    const harness = createHarness({ tickets: async () => undefined });
+    await harness.settle();
+    expect([harness.sockets.length, harness.pendingTimers()]).toEqual([0, 0]);
+  });
+
+  test('sends pings and replaces an unresponsive socket, even if it never closes', async () => {
     const harness = createHarness();
     await harness.settle();
     harness.last().open();
@@ -153,8 +155,11 @@ describe('connectEventStream', () => {
     harness.last().receive('pong');
     await harness.advance(70_000);
     expect(harness.last().readyState).toBe(1);
+    harness.last().close = () => undefined;
     await harness.advance(5_001);
     expect(harness.states.at(-1)).toBe('closed');
+    await harness.advance(1000);
+    expect(harness.sockets).toHaveLength(2);
   });
 
   test('clears its timers and does not reconnect after close()', async () => {
