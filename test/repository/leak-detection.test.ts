@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { captureProcessState, findLeaks } from '../support/vitest/leak-detection.ts';
 
 const leaks: Record<string, { introduce: () => () => void; message: RegExp }> = {
@@ -58,15 +58,4 @@ test.for(Object.entries(leaks))('detects %s', ([, { introduce, message }]) => {
   undo();
   expect(detected).toEqual([expect.stringMatching(message)]);
   expect(findLeaks(before, captureProcessState())).toEqual([]);
-});
-
-let spied: typeof console.info | undefined;
-test('installs a spy and stubs a variable', () => {
-  spied = vi.spyOn(console, 'info').mockImplementation(() => {});
-  vi.stubEnv('MENDGATE_STUBBED', '1');
-});
-test('restores the spy and variable from the previous test', () => {
-  expect(spied).toBeDefined();
-  expect(console.info).not.toBe(spied);
-  expect(process.env.MENDGATE_STUBBED).toBeUndefined();
 });

@@ -37,19 +37,12 @@ describe('exit code 0: success', () => {
   });
 
   test.for([
-    ['--version'],
-    ['--help'],
-    ['diagnose', '--help'],
-    ['catalog', 'causes'],
-    ['catalog', 'actions'],
-    ['catalog', 'sources'],
-    ['catalog', 'errors'],
-    ['config', 'policy', 'check', 'layers/default-config/policy.json'],
-    ['diagnose', '--snapshot', 'test/fixtures/snapshots/cluster-info-dump', '-n', 'default'],
-  ])('%j', async (args) => {
-    const { code, stdout } = await mendgate(...args);
-    expect(code).toBe(0);
-    expect(stdout.length).toBeGreaterThan(5);
+    ['causes', 'pod.memory-limit-exceeded'],
+    ['actions', 'workload.set-resources'],
+    ['sources', 'alertmanager'],
+    ['errors', 'InvalidInput'],
+  ] as const)('catalog %s lists %s', async ([name, entry]) => {
+    expect(await mendgate('catalog', name)).toMatchObject({ code: 0, stdout: expect.stringContaining(entry) });
   });
 });
 

@@ -18,6 +18,8 @@ async function call(method: string, path: string, body?: object): Promise<Record
   return response.body as Record<string, unknown>;
 }
 
+const getStatus = async (path: string) => (await deployment.request('GET', `/api/v1/${path}`, { token })).status;
+
 test('every route without parameters can be read', async () => {
   const isList = ({ method, auth, only, path }: Route) =>
     method === 'GET' && auth === 'user' && !only && !path.includes(':');
@@ -28,7 +30,9 @@ test('every route without parameters can be read', async () => {
 test('an owner manages users, projects, silences, runbooks, connections and webhooks', async () => {
   await call('POST', 'users', { id: 'eve', name: 'Eve', roles: ['viewer'], email: 'eve@example.com' });
   await call('POST', 'projects', { id: 'spare' });
+  expect(await call('GET', 'projects/spare')).toMatchObject({ id: 'spare' });
   await call('DELETE', 'projects/spare');
+  expect(await getStatus('projects/spare')).toBe(404);
   const silence = await call('POST', 'silences', { match: { title: 'Noise' }, comment: 'Test', durationSeconds: 60 });
   await call('DELETE', `silences/${silence.id}`);
   await call('POST', 'runbooks', { source: manualRunbook });
@@ -37,7 +41,9 @@ test('an owner manages users, projects, silences, runbooks, connections and webh
   await call('PUT', 'credentials/spare', { type: 'token', value: 'second' });
   await call('PUT', 'connections/spare', { type: 'http', url: 'http://127.0.0.1:1' });
   await call('POST', 'connections/spare/test');
+  expect(await getStatus('connections/spare')).toBe(200);
   await call('DELETE', 'connections/spare');
+  expect(await getStatus('connections/spare')).toBe(404);
   await call('DELETE', 'credentials/spare');
   await deployment.createWebhook('spare');
   await call('PUT', 'webhooks/spare', { cluster: 'prod' });

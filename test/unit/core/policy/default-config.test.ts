@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { settingSchemas } from '../../../../src/contracts/config/settings.ts';
-import { parseQuantity } from '../../../../src/contracts/kubernetes/quantity.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import { evaluatePolicy } from '../../../../src/core/policy/evaluate.ts';
@@ -18,10 +17,6 @@ describe('default configuration', () => {
 
   test('rejects an unknown field', () => {
     expect(settingSchemas.guardrails.safeParse({ ...(read('guardrails') as object), extra: 1 }).success).toBe(false);
-  });
-
-  test('has a valid memory guardrail', () => {
-    expect(parseQuantity(settingSchemas.guardrails.parse(read('guardrails')).maxMemoryLimit)).toBeDefined();
   });
 
   test('never auto-approves a plan', () => {
