@@ -14,26 +14,18 @@ const getMarker = (prefix: string): string => join(prefix, 'installed');
 export const isInstalled = (prefix: string): boolean => existsSync(getMarker(prefix));
 
 /**
- * Installs conda-forge packages in `prefix` and then calls `finish`, unless that was done before. Installations run one
- * at a time, because they share micromamba's package cache.
+ * Installs conda-forge packages in `prefix` and then calls `finish`, unless that was done before. Only one micromamba
+ * runs at a time, because all installations share its package cache.
  */
 export function ensureCondaEnvironment(prefix: string, packages: readonly string[], finish?: () => void): void {
   if (isInstalled(prefix)) return;
   mkdirSync(dirname(prefix), { recursive: true });
-  withFileLock(join(cacheHome, 'mendgate-conda.lock'), 'installing conda packages', () => {
+  withFileLock(`${prefix}.lock`, `installing ${prefix}`, () => {
     if (isInstalled(prefix)) return;
     console.error(`Installing ${packages.join(', ')} in ${prefix}`);
     rmSync(prefix, { recursive: true, force: true });
-    runInstaller('micromamba', [
-      'create',
-      '-qy',
-      '-p',
-      prefix,
-      '--override-channels',
-      '-c',
-      'conda-forge',
-      ...packages,
-    ]);
+    const args = ['create', '-qy', '-p', prefix, '--override-channels', '-c', 'conda-forge', ...packages];
+    withFileLock(join(cacheHome, 'mendgate-conda.lock'), 'running micromamba', () => runInstaller('micromamba', args));
     finish?.();
     writeFileSync(getMarker(prefix), '');
   });
