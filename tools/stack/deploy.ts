@@ -26,7 +26,7 @@ export const getMiniStackContext = ({ endpoint }: Emulator): Record<string, stri
 });
 
 /** Returns the configuration file that {@link deploy} writes. `npm run aws` accepts it too. */
-export const getConfigPath = ({ dir }: Emulator): string => join(dir, 'deployment.mjs');
+export const getConfigPath = ({ dir }: Pick<Emulator, 'dir'>): string => join(dir, 'deployment.mjs');
 
 /** Runs `cdk bootstrap`, outside the project directory to avoid a synthesis. */
 export const bootstrap = (stack: Emulator): Promise<void> =>

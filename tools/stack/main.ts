@@ -23,11 +23,13 @@ import { createBedrockApi } from './stand-ins/bedrock.ts';
 import { serveEksCluster } from './stand-ins/eks.ts';
 import { createSearchApi } from './stand-ins/search.ts';
 import { region as defaultRegion } from './up.ts';
+import { updateStack } from './update.ts';
 
 interface Options extends ContextOptions {
   hostAddress?: string;
   alerts: boolean;
   kubeContext?: string;
+  update?: string;
 }
 
 const cleanup = new AsyncDisposableStack();
@@ -102,7 +104,7 @@ CLI      export MENDGATE_TOKEN=${token}; npx mendgate --server ${url} incidents 
 Webhook  ${webhook.url} (bearer token ${webhook.secret})
 AWS API  ${emulator.endpoint} (${emulator.region})
 Host     ${host.name} (this machine, for connections and channels)
-Config   ${getConfigPath(emulator)} (for npm run aws)
+Config   ${getConfigPath(emulator)} (for --update and npm run aws)
 
 Each stage appears below when it has happened. Ctrl+C stops the command.
 `);
@@ -151,6 +153,14 @@ const options = new Command('npm run emulator --')
       .argParser(parseEndpoint),
   )
   .option('--host-address <ip>', "the address at which LocalStack's functions reach this machine", parseAddress)
+  .addOption(
+    new Option(
+      '--update <file>',
+      "update a running emulator's stack with this checkout; pass the file printed as Config",
+    )
+      .argParser(parsePath)
+      .conflicts(['scenario', 'alerts', 'config', 'kubeconfig', 'kubeContext', 'opensearch', 'models', 'hostAddress']),
+  )
   .addHelpText(
     'after',
     '\nExamples:\n  npm run emulator -- --scenario lambda\n  npm run emulator -- --localstack\n  npm run emulator -- --localstack --config deployments/prod.ts --kubeconfig ~/.kube/config --kube-context kind-kind',
@@ -160,7 +170,8 @@ const options = new Command('npm run emulator --')
 
 // npm forwards Ctrl+C, so the signal can arrive more than once.
 const stopped = new Promise((stop) => process.on('SIGINT', stop).on('SIGTERM', stop));
-await Promise.race([start(options).then(() => stopped), stopped]).catch((error: Error) => {
+const work = options.update === undefined ? start(options).then(() => stopped) : updateStack(options.update, options);
+await Promise.race([work, stopped]).catch((error: Error) => {
   console.error(error.message);
   process.exitCode = 1;
 });
