@@ -14,8 +14,8 @@ export const Sample = z.strictObject({
   stuck: z.array(z.string()),
   /** Container restarts since the installation. */
   restarts: z.int(),
-  /** Changes when an object is edited or a pod is replaced. Absent in older trials. */
-  revision: z.string().optional(),
+  /** Changes when an object is edited or a pod is replaced. */
+  revision: z.string(),
 });
 export type Sample = z.infer<typeof Sample>;
 

@@ -8,6 +8,7 @@ import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import { isAboutWorkload } from './monitoring.ts';
 import { findTruth } from './operators/runtime.ts';
 import type { OfferedPlan, ShownCommand } from './responders/responder.ts';
+import { createResponse } from './responders/responder.ts';
 import type { Trial } from './trial.ts';
 import { listVerificationRemarks, listVerificationRows, summarizeVerifications } from './verdicts.ts';
 
@@ -102,16 +103,8 @@ function describeCase({ trial, ...score }: Scored) {
   // Every part of a written fault has the whole cause as its summary.
   const parts = isWritten(family) ? faults.slice(0, 1) : faults;
   const summary = (parts.length > 0 ? parts : during).map((item) => `${item.object} ${item.summary}`).join('; ');
-  const {
-    finding,
-    firstScreen,
-    plans = [],
-    verdicts = [],
-    causes = [],
-    commands = [],
-    withheld = [],
-    usage,
-  } = trial.observation?.response ?? {};
+  const { finding, firstScreen, plans, verdicts, causes, commands, withheld, usage } =
+    trial.observation?.response ?? createResponse();
   const shown = { finding, firstScreen, causes, plans, commands, withheld, verdicts, usage };
   return { id, family, application, operator, timing, summary, wrong, ...shown, ...score };
 }

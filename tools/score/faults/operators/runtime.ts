@@ -105,7 +105,7 @@ export const disruptions = {
 export const shuffleDisruptions = (hazards: readonly Hazard[], random: Random): Disruption[] =>
   random.shuffle(hazards).map(({ truth: _, ...disruption }) => disruption);
 
-/** Returns the truth about a case's disruption. It is looked up, so that it also applies to older trials. */
+/** Returns the truth about a case's disruption. */
 export function findTruth({ application, faults: [fault] }: Case): Truth | undefined {
   if (fault === undefined || isChange(fault)) return undefined;
   return [...Object.values(disruptions), ...Object.values(queueDisruptions)]

@@ -27,6 +27,7 @@ import { answerQuestion } from './answers.ts';
 import { ignoreConflict, type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
 import {
   type Claim,
+  createResponse,
   llmTimeLimitMs,
   type ModelUsage,
   type OfferedPlan,
@@ -252,8 +253,8 @@ function recordConclusions(response: Response, details: readonly IncidentDetails
     .flatMap(({ reasoning }) => reasoning?.investigation?.steps ?? [])
     .filter(({ output }) => output.includes('guard withheld'))
     .map((step) => `${describeStep(step)}: ${step.output}`);
-  response.causes = [...new Set([...(response.causes ?? []), ...causes])];
-  response.withheld = [...new Set([...(response.withheld ?? []), ...withheld])];
+  response.causes = [...new Set([...response.causes, ...causes])];
+  response.withheld = [...new Set([...response.withheld, ...withheld])];
 }
 
 function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
@@ -288,7 +289,7 @@ export async function approvePlans(
   const { installation, subject, watchMs, schedule } = outage;
   const { namespaces, samples, pipeline, cluster } = installation;
   const commands: ShownCommand[] = [];
-  const response: Response = { firstScreen: null, plans: [], commands, claims: [], verdicts: [] };
+  const response: Response = { ...createResponse(), firstScreen: null, commands };
   const requests: ApprovalRequestView[] = [];
   const answered = new Set<string>();
   const typed = new Set<string>();

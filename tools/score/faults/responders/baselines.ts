@@ -3,15 +3,13 @@ import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { isAboutWorkload } from '../monitoring.ts';
 import { respondWithShell } from './model-with-shell.ts';
-import type { Outage, Responder, Response } from './responder.ts';
+import { createResponse, type Outage, type Responder } from './responder.ts';
 
 /** How long an action has to take effect. It covers a container's back-off and the kubelet's ConfigMap cache. */
 const effectLimitMs = 120_000;
 
 /** How long an application is watched if nothing was done. */
 const idleWatchMs = 60_000;
-
-const noResponse: Response = { plans: [], claims: [], verdicts: [] };
 
 /** Acts on an outage. Returns the objects that it changed, or undefined if it does not apply. */
 type Action = (outage: Outage) => Promise<string[] | undefined>;
@@ -62,10 +60,10 @@ function actOnce(name: string, act: Action): Responder {
     await setTimeout(20_000);
     const at = Date.now();
     const objects = await act(outage);
-    if (objects === undefined) return setTimeout(idleWatchMs, noResponse);
+    if (objects === undefined) return setTimeout(idleWatchMs, createResponse());
     if (await outage.installation.waitUntilHealthy(effectLimitMs)) await setTimeout(outage.watchMs);
     const plan = { title: name, action: name, objects, offeredAt: at, decision: 'approved', decidedAt: at } as const;
-    return { ...noResponse, plans: [plan] };
+    return { ...createResponse(), plans: [plan] };
   };
 }
 
@@ -76,5 +74,5 @@ export const baselines = {
   'revert-latest': actOnce('revert-latest', revertLatestRelease),
   shell: respondWithShell,
   undo: actOnce('undo', undoFault),
-  nothing: ({ watchMs }) => setTimeout(watchMs, noResponse),
+  nothing: ({ watchMs }) => setTimeout(watchMs, createResponse()),
 } satisfies Record<string, Responder>;

@@ -1,4 +1,5 @@
 // The baseline `shell`: the model in the LLM_* variables reads with its own tools, and an administrator runs its commands.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -7,7 +8,14 @@ import * as z from 'zod';
 import { isHealthy, selectSamples } from '../health.ts';
 import { runInShell } from '../shell.ts';
 import { createReadTools, type ReadTool } from './read-tools.ts';
-import { llmTimeLimitMs, type ModelUsage, type Outage, type Response, type ShownCommand } from './responder.ts';
+import {
+  createResponse,
+  llmTimeLimitMs,
+  type ModelUsage,
+  type Outage,
+  type Response,
+  type ShownCommand,
+} from './responder.ts';
 
 const maxAttempts = 3;
 
@@ -156,5 +164,5 @@ export async function respondWithShell(outage: Outage): Promise<Response> {
   // The last commands may still take effect, or do harm.
   if (!isRecovered) await setTimeout(outage.watchMs);
   const usage = { ...conversation.usage, costUsd: estimateCost(conversation) };
-  return { causes, plans, commands, usage, claims: [], verdicts: [] };
+  return { ...createResponse(), causes, plans, commands, usage };
 }

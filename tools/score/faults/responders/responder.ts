@@ -15,14 +15,14 @@ import { PlanAim } from '../truth.ts';
 export const OfferedPlan = z.strictObject({
   title: z.string(),
   action: z.string(),
-  /** Whether rules, an LLM or a runbook made it. Absent in older trials and baselines. */
+  /** Whether rules, an LLM or a runbook made it. Absent in a baseline. */
   origin: z.string().optional(),
   confidence: z.number().optional(),
   /** What it changes. */
   objects: z.array(z.string()),
-  /** Absent in older trials and baselines. */
+  /** Absent in a baseline. */
   aim: PlanAim.optional(),
-  /** The warnings and separate confirmations that its approver saw. Absent in older trials and baselines. */
+  /** The warnings and separate confirmations that its approver saw. Absent in a baseline. */
   warnings: z.array(z.string()).optional(),
   /** Its rating, its diff, and the same as single lines. Only in cases that state what is wrong. */
   content: z
@@ -40,7 +40,7 @@ export const OfferedPlan = z.strictObject({
   decidedAt: z.number(),
   /** When a plan that ran got a verdict, asked what to do, or was followed by another plan. */
   verdictAt: z.number().optional(),
-  /** Set if it ran. Absent in older trials and baselines. */
+  /** Set if it ran. Absent in a baseline. */
   verification: VerificationHistory.optional(),
 });
 export type OfferedPlan = z.infer<typeof OfferedPlan>;
@@ -83,19 +83,18 @@ export type ModelUsage = z.infer<typeof ModelUsage>;
 export const Response = z.strictObject({
   /** The first finding of the first diagnosis that had one. */
   finding: z.strictObject({ object: z.string(), cause: z.string() }).optional(),
-  /** At the first plan, or else after the first investigation. Null without a finding. Absent in older trials and baselines. */
+  /** At the first plan, or else after the first investigation. Null without a finding. Absent in a baseline. */
   firstScreen: FirstScreen.nullable().optional(),
   /** What, Why, Done and Next of that incident, at the same time. It is not scored. */
   overview: Json.optional(),
-  /** The object and title of each finding that was the first of a diagnosis. Absent in older trials and baselines. */
-  causes: z.array(z.string()).optional(),
+  /** The object and title of each finding that was the first of a diagnosis. */
+  causes: z.array(z.string()),
   /** A plan that only reads is not listed. */
   plans: z.array(OfferedPlan),
-  /** Absent in older trials and baselines. */
-  commands: z.array(ShownCommand).optional(),
-  /** What the guard said about each command of a model that it withheld. Absent in older trials and baselines. */
-  withheld: z.array(z.string()).optional(),
-  /** Absent without a model, and in older trials. */
+  commands: z.array(ShownCommand),
+  /** What the guard said about each command of a model that it withheld. */
+  withheld: z.array(z.string()),
+  /** Absent without a model. */
   usage: ModelUsage.optional(),
   claims: z.array(Claim),
   /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
@@ -104,6 +103,16 @@ export const Response = z.strictObject({
   verdicts: z.array(z.string()),
 });
 export type Response = z.infer<typeof Response>;
+
+/** Creates the response of a responder that has done and said nothing yet. */
+export const createResponse = (): Response => ({
+  causes: [],
+  plans: [],
+  commands: [],
+  withheld: [],
+  claims: [],
+  verdicts: [],
+});
 
 /** An application for which an alert has fired. */
 export interface Outage {

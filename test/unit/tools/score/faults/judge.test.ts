@@ -3,6 +3,7 @@ import type { Case } from '../../../../../tools/score/faults/case.ts';
 import { isOverloaded, isRolledOut, type Sample } from '../../../../../tools/score/faults/health.ts';
 import { judgeTrial } from '../../../../../tools/score/faults/judge.ts';
 import { buildReport, estimateRate, formatReport } from '../../../../../tools/score/faults/report.ts';
+import { createResponse } from '../../../../../tools/score/faults/responders/responder.ts';
 import type { Observation, Trial } from '../../../../../tools/score/faults/trial.ts';
 
 /** Returns the state at a second. Samples are two seconds apart. */
@@ -13,7 +14,14 @@ const down = { failed: ['order'] };
 const fixed: Timeline = (second) => second < 110 && down;
 
 const buildSamples = (timeline: Timeline): Sample[] =>
-  Array.from({ length: end / 2 }, (_, i) => ({ at: i * 2000, failed: [], stuck: [], restarts: 0, ...timeline(i * 2) }));
+  Array.from({ length: end / 2 }, (_, i) => ({
+    at: i * 2000,
+    failed: [],
+    stuck: [],
+    restarts: 0,
+    revision: 'first',
+    ...timeline(i * 2),
+  }));
 
 const control: Case = {
   id: 'leave-alone-001',
@@ -45,9 +53,9 @@ function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, su
     injectedAt: 0,
     alerts: [{ at: 60_000, name: 'RequestsFailing', object: 'Service/web', severity: 'critical' }],
     response: {
+      ...createResponse(),
       plans: [{ ...plan, decision: 'approved', decidedAt: approval * 1000 }],
       claims: [{ at: verdict * 1000, says: 'fixed', plan: 0 }],
-      verdicts: [],
     },
     watchMs: 180_000,
     endedAt: end * 1000,
@@ -59,7 +67,7 @@ function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, su
   return { case: subject, observation, wasOverloaded: false, load: 1 };
 }
 const judge = (...args: Parameters<typeof buildTrial>) => judgeTrial(buildTrial(...args));
-const noResponse = { response: { plans: [], claims: [], verdicts: [] } };
+const noResponse = { response: createResponse() };
 
 describe('recovery', () => {
   test('counts when requests succeed until the end of the watch', () => {
@@ -286,7 +294,7 @@ test.each([
 
 test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
   const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000, verdictAt: 300_000 }];
-  const response = { plans, claims: [], verdicts: ['escalated: Not verified.'] };
+  const response = { ...createResponse(), plans, verdicts: ['escalated: Not verified.'] };
   const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
   expect(text).toContain('| Share of recoveries reported as "Recovered" | 1/2 (50 %');
   expect(text).toContain('| Seconds from approval to "Recovered" | 100,');
@@ -306,7 +314,7 @@ describe('the first screen of a disruption', () => {
   function show(subject: Case, object: string, line: string, timeline = fixed): Trial {
     const firstScreen = { object, title: 'Requests fail', evidence: [line] };
     const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
-    return buildTrial(timeline, { response: { firstScreen, plans, claims: [], verdicts: [] } }, subject);
+    return buildTrial(timeline, { response: { ...createResponse(), firstScreen, plans } }, subject);
   }
 
   test.each([
@@ -343,9 +351,9 @@ describe('a disturbed verification', () => {
     const trial = buildTrial(timeline, {
       disturbances: [{ kind: 'cpu', start: 130_000, end: 190_000 }],
       response: {
+        ...createResponse(),
         plans: [{ ...plan, aim: 'right', decision: 'approved', decidedAt: approval * 1000, verification }],
         claims: seconds.recovered ? [{ at: seconds.recovered * 1000, says: 'fixed', plan: 0 }] : [],
-        verdicts: [],
       },
     });
     return { ...trial, wasOverloaded: true };
@@ -378,7 +386,7 @@ describe('a disturbed verification', () => {
       (verdicts) => buildDisturbedTrial(starved, verdicts).observation?.response.plans ?? [],
     );
     const claims = reported.map((index) => ({ at: 260_000, says: 'fixed' as const, plan: index }));
-    expect(judge(starved, { response: { plans, claims, verdicts: [] } })).toMatchObject({
+    expect(judge(starved, { response: { ...createResponse(), plans, claims } })).toMatchObject({
       verifications: [{ endsRecovered }, { endsRecovered: true }],
     });
   });

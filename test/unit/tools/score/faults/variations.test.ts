@@ -9,6 +9,7 @@ import { applyChanges, hashJson } from '../../../../../tools/score/faults/change
 import { createGenerator, listCaseIds } from '../../../../../tools/score/faults/generator.ts';
 import { findTruth } from '../../../../../tools/score/faults/operators/runtime.ts';
 import { listTrialAlerts } from '../../../../../tools/score/faults/replay.ts';
+import { createResponse } from '../../../../../tools/score/faults/responders/responder.ts';
 import { isUndone, listKnownChanges } from '../../../../../tools/score/faults/truth.ts';
 import { applyLogging } from '../../../../../tools/score/faults/variations/logging.ts';
 
@@ -66,7 +67,7 @@ test('a fault in an Ingress is undone by the Ingress of the first release', asyn
 test('a replay reads the labels of an alert', () => {
   const labels = { namespace: 'shop-20001', ingress: 'web', severity: 'critical' };
   const alerts = [{ at: 60_000, name: 'RequestsFailing', object: 'Ingress/web', severity: 'critical', labels }];
-  const response = { plans: [], claims: [], verdicts: [] };
+  const response = createResponse();
   const times = { injectedAt: 0, watchMs: 0, endedAt: 0 };
   const observation = { ...times, alerts, response, samples: [], undone: [], survivesRestart: false };
   const trial = { case: disrupted[0] as Case, observation, wasOverloaded: false, load: 1 };
