@@ -17,20 +17,16 @@ export async function askYesOrNo(questions: readonly string[], signal?: AbortSig
   if (process.stdin.readableEnded) return undefined;
   const remaining = [...questions];
   const prompt = () => process.stderr.write(sanitizeText(`${remaining[0]} [yes/no] `));
-  const lines = createInterface({ input: process.stdin, signal });
-  try {
+  using lines = createInterface({ input: process.stdin, signal });
+  prompt();
+  for await (const line of lines) {
+    if (/^no?$/i.test(line.trim())) return false;
+    if (/^y(es)?$/i.test(line.trim())) remaining.shift();
+    if (remaining.length === 0) return true;
     prompt();
-    for await (const line of lines) {
-      if (/^no?$/i.test(line.trim())) return false;
-      if (/^y(es)?$/i.test(line.trim())) remaining.shift();
-      if (remaining.length === 0) return true;
-      prompt();
-    }
-    process.stderr.write('\n');
-    return undefined;
-  } finally {
-    lines.close();
   }
+  process.stderr.write('\n');
+  return undefined;
 }
 
 /**

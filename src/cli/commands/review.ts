@@ -46,20 +46,16 @@ export const reviewCommand = defineCommand({
 /** Saves each decision before the next question, so that an interruption loses none. */
 async function reviewIssues({ data, format }: Session, saved: SavedReport, issues: readonly Issue[]): Promise<void> {
   const print = format === 'json' ? printStderr : printLine;
-  const reader = process.stdin.isTTY ? undefined : createInterface({ input: process.stdin });
+  using reader = process.stdin.isTTY ? undefined : createInterface({ input: process.stdin });
   const lines = reader?.[Symbol.asyncIterator]();
-  try {
-    for (const issue of issues) {
-      print(
-        `\n${formatIssue(issue, { total: saved.report.issues.length, width: getTerminalWidth(), directory: saved.path })}\n`,
-      );
-      const answer = lines ? parseAnswer(issue, (await lines.next()).value ?? 'q') : await prompt(issue);
-      if (answer === undefined) return;
-      saved.review[issue.id] = { ...answer, at: new Date().toISOString() };
-      saveReview(data, saved);
-    }
-  } finally {
-    reader?.close();
+  for (const issue of issues) {
+    print(
+      `\n${formatIssue(issue, { total: saved.report.issues.length, width: getTerminalWidth(), directory: saved.path })}\n`,
+    );
+    const answer = lines ? parseAnswer(issue, (await lines.next()).value ?? 'q') : await prompt(issue);
+    if (answer === undefined) return;
+    saved.review[issue.id] = { ...answer, at: new Date().toISOString() };
+    saveReview(data, saved);
   }
 }
 

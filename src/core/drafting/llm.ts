@@ -60,7 +60,7 @@ function buildSchema(passages: ReadonlyMap<string, Chunk>, topics: readonly Topi
   // A passage can end in the middle of a command.
   const sections = topics
     .flatMap(({ chunks }) => joinSections(chunks))
-    .filter(({ chunks }) => [...passages.values()].some((passage) => chunks.includes(passage)))
+    .filter(({ chunks }) => passages.values().some((passage) => chunks.includes(passage)))
     .map((section) => ({ ...section, ...listCodeBlocks(section.chunks) }));
   const instruction = z
     .strictObject({

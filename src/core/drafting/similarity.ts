@@ -36,12 +36,12 @@ export const getTerms = (text: string): Set<string> => new Set(getQueryTerms(spl
 
 /** Returns the Jaccard index of two sets, from 0 to 1. */
 export const measureAgreement = (a: ReadonlySet<string>, b: ReadonlySet<string>): number =>
-  [...a].filter((item) => b.has(item)).length / Math.max(1, new Set([...a, ...b]).size);
+  a.intersection(b).size / Math.max(1, a.union(b).size);
 
 /** Returns the fraction of the terms that a text contains. */
 export function measureCoverage(terms: ReadonlySet<string>, text: string): number {
   const words = new Set(splitWords(text).map((word) => stemmer(word.slice(0, 64))));
-  return [...terms].filter((term) => words.has(term)).length / Math.max(1, terms.size);
+  return terms.intersection(words).size / Math.max(1, terms.size);
 }
 
 /** Returns the cosine similarity of each text to the query, or nothing if no embedding model is available. */

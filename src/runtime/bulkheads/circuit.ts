@@ -70,7 +70,7 @@ const refreshSeconds = 5;
 const maxSecondsBeforePing = 80;
 
 const settle = async <T>(run: () => Promise<T>): Promise<PromiseSettledResult<T>> =>
-  (await Promise.allSettled([(async () => run())()]))[0];
+  (await Promise.allSettled([Promise.try(run)]))[0];
 const hasNoResponse = (outcome: PromiseSettledResult<unknown>): outcome is PromiseRejectedResult =>
   outcome.status === 'rejected' && outcome.reason instanceof NoResponseError;
 

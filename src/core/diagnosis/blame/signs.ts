@@ -206,12 +206,12 @@ function isExplainedElsewhere({ examination, component, place }: Candidate): boo
   if (place.isCleared) return true;
   if (place.isNamed || component === examination.source) return false;
   const hasOtherCause = listNamedCauses(examination).some(({ object }) => !isSameTarget(object, component.resource));
-  return hasOtherCause || ([...examination.path.keys()].some(namesDependency) && !place.isBehindNamed);
+  return hasOtherCause || (examination.path.keys().some(namesDependency) && !place.isBehindNamed);
 }
 
 /** An instance that crashes has its reason in its log, which would name what it cannot reach. */
 const hasCrash = ({ examination: { path } }: Candidate): boolean =>
-  [...path.keys()].some(({ condition }) => condition.stages.has('crash'));
+  path.keys().some(({ condition }) => condition.stages.has('crash'));
 
 /** Images are released often, and logs print their version whatever is wrong. So new code must itself fail. */
 function limitToOwnFailure(candidate: Candidate, signs: Signs): Signs {

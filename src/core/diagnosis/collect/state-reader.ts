@@ -158,7 +158,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
         ...(withAllLogs ? planFollowUpQueries(state, namespace === undefined ? {} : { namespace }) : []),
       ];
       // A check may throw because its evidence has not been read yet.
-      const [outcome] = await Promise.allSettled([(async () => check(state))()]);
+      const [outcome] = await Promise.allSettled([Promise.try(check, state)]);
       const called = listFollowable(state, scope, namespaces, [...lookups.values()]);
       const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope, called)));
       const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);

@@ -229,7 +229,7 @@ function listRemovedNames(hunk: Hunk, indent: number): string[] {
   const inSection = getSection(splitLines(hunk.before), 0, indent);
   const earlier = collectSettingNames(inSection.filter((line) => getIndent(line) === indent));
   const kept = collectSettingNames(splitLines(hunk.after));
-  return [...earlier].filter((name) => !kept.has(name));
+  return [...earlier.difference(kept)];
 }
 
 /** Returns the settings that were already set next to a hunk. They may occur more than once, as `Environment=` does. */

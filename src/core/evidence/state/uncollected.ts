@@ -27,5 +27,5 @@ export function listUncollectedKinds({ reads }: ClusterStateRecord): Kind[] {
     if (optionalApiGroups.has(kinds[query.kind].group)) continue;
     (result.is === 'unknown' && isUncollected(result.reason) ? uncollected : collected).add(query.kind);
   }
-  return [...uncollected].filter((kind) => !collected.has(kind)).sort();
+  return [...uncollected.difference(collected)].sort();
 }

@@ -129,5 +129,5 @@ export function selectResults(
 
 /** Returns the Dice coefficient, from 0 to 1. */
 function getWordOverlap(a: ReadonlySet<string>, b: ReadonlySet<string>): number {
-  return (2 * [...a].filter((word) => b.has(word)).length) / (a.size + b.size || 1);
+  return (2 * a.intersection(b).size) / (a.size + b.size || 1);
 }

@@ -43,7 +43,7 @@ export const processKilled = defineCause({
         (lines) => lines.length >= minKills && lines.slice(-minKills).every(({ line }) => killed.test(line)),
       );
       const last = kills?.at(-1);
-      if (last === undefined || [...templates.keys()].some((template) => timeout.test(template))) continue;
+      if (last === undefined || templates.keys().some((template) => timeout.test(template))) continue;
       const age = ageSeconds(last.at, cluster.at);
       if (age === undefined ? last.index < lines.length - recent.entries : age > recent.seconds) continue;
       return createFinding({

@@ -100,8 +100,7 @@ export function parseAddresses(text: string): Address[] {
   }
   for (const [original, host = '', port] of hasName ? text.matchAll(serviceFqdn) : []) {
     if (port !== undefined) add(original, host, Number(port));
-    else if (![...addresses.values()].some((entry) => entry.host === host.toLowerCase()))
-      add(original, host, undefined);
+    else if (!addresses.values().some((entry) => entry.host === host.toLowerCase())) add(original, host, undefined);
   }
   return [...addresses.values()];
 }

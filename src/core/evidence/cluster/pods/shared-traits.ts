@@ -132,7 +132,7 @@ function compareValues<T>({ failing, healthy }: Groups<T>, attributes: readonly 
     if (typeof value !== 'string' || value === '' || rest.length > 0) return [];
     const others = Map.groupBy(healthy, read);
     // A value that is not reported is not known to differ.
-    if (others.has(value) || ![...others.keys()].some(Boolean)) return [];
+    if (others.has(value) || !others.keys().some(Boolean)) return [];
     const alike = [...others.values()].filter(({ length }) => length === failing.length).length;
     return { kind, claim: `${verb} ${label} ${value}`, chance: computeChance(1 + alike, { failing, healthy }) };
   });

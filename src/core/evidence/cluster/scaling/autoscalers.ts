@@ -41,12 +41,11 @@ export function listAutoscalers(
   if (listed.is === 'unknown') return [];
   let index = indexCache.get(listed.objects);
   if (index === undefined) {
-    index = new Map();
-    for (const autoscaler of parseAll(listed.objects)) {
-      const { kind, name } = autoscaler.spec.scaleTargetRef;
-      const key = `${autoscaler.metadata.namespace ?? ''}/${kind}/${name}`;
-      index.set(key, [...(index.get(key) ?? []), autoscaler]);
-    }
+    index = Map.groupBy(
+      parseAll(listed.objects),
+      ({ metadata, spec: { scaleTargetRef } }) =>
+        `${metadata.namespace ?? ''}/${scaleTargetRef.kind}/${scaleTargetRef.name}`,
+    );
     for (const group of index.values())
       group.sort((a, b) => (getSortKey(a) < getSortKey(b) ? -1 : getSortKey(a) > getSortKey(b) ? 1 : 0));
     indexCache.set(listed.objects, index);

@@ -57,7 +57,7 @@ function normalize(value: unknown, parent = ''): unknown {
 /** Indexes objects by their identity. Those with the same generated name are told apart by their position. */
 function indexObjects(objects: readonly KubeObject[]): Map<string, KubeObject> {
   const groups = Map.groupBy(objects, ({ kind, metadata }) => `${kind} ${metadata.name} ${metadata.namespace}`);
-  if ([...groups.values()].some((group) => group.length > 1 && !group.every(hasGeneratedName)))
+  if (groups.values().some((group) => group.length > 1 && !group.every(hasGeneratedName)))
     throw cannotRender('an object is rendered twice');
   return new Map(
     [...groups].flatMap(([key, group]) => group.map((object, index) => [`${key} ${index}`, object] as const)),

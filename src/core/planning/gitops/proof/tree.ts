@@ -48,7 +48,7 @@ export function requirePath(directory: string, path: string): string {
 export function requireFile({ files, links }: FileTree, path: string): Uint8Array {
   const content = files.get(path);
   if (content !== undefined) return content;
-  const link = [...links.keys()].find((other) => isWithin(path, other));
+  const link = links.keys().find((other) => isWithin(path, other));
   throw cannotRender(link === undefined ? `${path} does not exist` : `${link} is a symbolic link`);
 }
 
@@ -61,7 +61,7 @@ export const listFiles = ({ files }: FileTree, directory: string): string[] =>
 
 /** Rejects a directory whose content depends on a link. */
 export function rejectLinks({ links }: FileTree, directory: string): void {
-  const link = [...links.keys()].find((path) => isWithin(directory, path) || isWithin(path, directory));
+  const link = links.keys().find((path) => isWithin(directory, path) || isWithin(path, directory));
   if (link !== undefined && !/\.md$|LICENSE$/.test(link)) throw cannotRender(`${link} is a symbolic link`);
 }
 
