@@ -1,7 +1,7 @@
 """Run LocalStack 4.14.0 without Docker, as a reference States Language interpreter.
 
 Usage: python interpreter.py PORT WORKDIR
-Requires Python 3.13. SFN_MOCK_CONFIG is the path of the mocked task results.
+SFN_MOCK_CONFIG is the path of the mocked task results.
 Listens on 127.0.0.1 and makes no outbound requests.
 """
 

@@ -1,6 +1,6 @@
 // Usage: node tools/oracle/record-results.ts
 // Runs the cases in test/fixtures/asl-oracle on LocalStack 4.14.0's States Language interpreter and stores the results as
-// expected values. Requires Python 3.13 (set PYTHON313 to its path). Tests do not run this script.
+// expected values. Requires micromamba and Maven. Tests do not run this script.
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,18 +15,14 @@ import {
 import { CreateQueueCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { findFreePorts } from '../k8s/free-ports.ts';
 import { pollUntil } from '../k8s/poll.ts';
-import { ensureVenv } from '../stack/venv.ts';
+import { ensureLocalStack } from '../localstack/install.ts';
 import { type Case, type ExecutionResult, loadCaseFiles, type TaskResult } from './cases.ts';
 
 const here = import.meta.dirname;
 const concurrency = 6;
 const pollOptions = { timeoutMs: 60_000 };
 
-const python = ensureVenv({
-  // LocalStack 4.14.0 needs this version. See tools/localstack/install.ts.
-  python3: process.env.PYTHON313 ?? 'python3.13',
-  requirements: join(here, '..', 'localstack', 'requirements.txt'),
-});
+const { python } = ensureLocalStack();
 const workDir = mkdtempSync(join(tmpdir(), 'mendgate-oracle-'));
 const files = loadCaseFiles();
 const allCases = files.flatMap(({ group, cases }) =>
