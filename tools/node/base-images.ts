@@ -60,7 +60,7 @@ function buildPython(layer: string, conda: string): void {
   const modules = globSync('lib-dynload/*.so', { cwd: copy }).map((path) => join(conda, library, path));
   copyLibraries(layer, modules);
   // Binary wheels link to these.
-  for (const name of ['libpthread.so.0', 'libdl.so.2', 'librt.so.1', 'libgcc_s.so.1'])
+  for (const name of ['libpthread.so.0', 'libdl.so.2', 'librt.so.1', 'libresolv.so.2', 'libgcc_s.so.1'])
     copyToLayer(layer, `/lib/x86_64-linux-gnu/${name}`);
 }
 
