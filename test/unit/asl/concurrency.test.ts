@@ -29,55 +29,59 @@ function recordRevisions(inner: ExecutionStore, revisions: number[]): ExecutionS
 describe('two engines on one store', () => {
   test('commit each transition once in any interleaving', async () => {
     await fc.assert(
-      fc.property(fc.scheduler(), fc.iterator(fc.constantFrom(0, 1, 2)), async (scheduler, choices) => {
-        const revisions: number[] = [];
-        const store = recordRevisions(createMemoryExecutionStore(), revisions);
-        const clock = virtualClock();
-        let tokenCount = 0;
-        let fails = 2;
-        const tasks: Tasks = {
-          work: async () => {
-            await scheduler.schedule(Promise.resolve(), 'work');
-            fails -= 1;
-            if (fails >= 0) throw new Error('flaky');
-          },
-          notify: async () => {
-            await scheduler.schedule(Promise.resolve(), 'notify');
-          },
-        };
-        const tokens = () => {
-          tokenCount += 1;
-          return `token-${tokenCount}`;
-        };
-        const engines = [0, 1].map(() => createHarness(definition, { store, clock, tasks, tokens }).engine);
-        engines[0]?.start('m', 'e', {});
-        const advances: Promise<void>[] = [];
-        const accepted: string[] = [];
-        for (let step = 0; step < 400 && store.get('m:e')?.status === 'running'; step += 1) {
-          const choice = choices.next().value as number;
-          const engine = engines[choice % 2];
-          if (engine === undefined) throw new Error('invalid engine index');
-          if (choice === 2) {
-            if (scheduler.count() > 0) await scheduler.waitOne();
-            clock.ms += 400;
-            continue;
+      fc.property(
+        fc.scheduler(),
+        fc.iterator(fc.constantFrom(0, 1, 2), { minLength: Number.POSITIVE_INFINITY }),
+        async (scheduler, choices) => {
+          const revisions: number[] = [];
+          const store = recordRevisions(createMemoryExecutionStore(), revisions);
+          const clock = virtualClock();
+          let tokenCount = 0;
+          let fails = 2;
+          const tasks: Tasks = {
+            work: async () => {
+              await scheduler.schedule(Promise.resolve(), 'work');
+              fails -= 1;
+              if (fails >= 0) throw new Error('flaky');
+            },
+            notify: async () => {
+              await scheduler.schedule(Promise.resolve(), 'notify');
+            },
+          };
+          const tokens = () => {
+            tokenCount += 1;
+            return `token-${tokenCount}`;
+          };
+          const engines = [0, 1].map(() => createHarness(definition, { store, clock, tasks, tokens }).engine);
+          engines[0]?.start('m', 'e', {});
+          const advances: Promise<void>[] = [];
+          const accepted: string[] = [];
+          for (let step = 0; step < 400 && store.get('m:e')?.status === 'running'; step += 1) {
+            const choice = choices.next().value as number;
+            const engine = engines[choice % 2];
+            if (engine === undefined) throw new Error('invalid engine index');
+            if (choice === 2) {
+              if (scheduler.count() > 0) await scheduler.waitOne();
+              clock.ms += 400;
+              continue;
+            }
+            advances.push(engine.advance('m:e'));
+            const row = store.get('m:e');
+            if (row?.phase === 'waiting') {
+              const callbacks = engines.map((candidate) => candidate.succeed(row.token ?? '', 'yes'));
+              accepted.push(...callbacks.filter((status) => status === 'accepted'));
+              expect(callbacks).toEqual(['accepted', 'gone']);
+            }
           }
-          advances.push(engine.advance('m:e'));
-          const row = store.get('m:e');
-          if (row?.phase === 'waiting') {
-            const callbacks = engines.map((candidate) => candidate.succeed(row.token ?? '', 'yes'));
-            accepted.push(...callbacks.filter((status) => status === 'accepted'));
-            expect(callbacks).toEqual(['accepted', 'gone']);
-          }
-        }
-        await scheduler.waitIdle();
-        await Promise.all(advances);
-        expect(revisions).toEqual(revisions.map((_, i) => i + 2));
-        expect(accepted.length).toBeLessThanOrEqual(1);
-        const result = store.get('m:e');
-        if (result?.status === 'succeeded') expect(result.output).toBe('{"reply":"yes"}');
-        return result?.status === 'succeeded';
-      }),
+          await scheduler.waitIdle();
+          await Promise.all(advances);
+          expect(revisions).toEqual(revisions.map((_, i) => i + 2));
+          expect(accepted.length).toBeLessThanOrEqual(1);
+          const result = store.get('m:e');
+          if (result?.status === 'succeeded') expect(result.output).toBe('{"reply":"yes"}');
+          return result?.status === 'succeeded';
+        },
+      ),
       { numRuns: 100 },
     );
   });

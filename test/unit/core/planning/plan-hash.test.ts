@@ -48,10 +48,13 @@ describe('computePlanHash', () => {
   test('is 64 hex digits and the same for any order of keys', async () => {
     expect(hashPlan(base)).toMatch(/^[0-9a-f]{64}$/);
     await fc.assert(
-      fc.property(fc.iterator(fc.double({ min: 0, max: 1, noNaN: true })), (stream) => {
-        const order = () => stream.next().value ?? 0;
-        expect(hashPlan(shuffleKeys(base as unknown as Json, order) as unknown as Plan)).toBe(hashPlan(base));
-      }),
+      fc.property(
+        fc.iterator(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: Number.POSITIVE_INFINITY }),
+        (stream) => {
+          const order = () => stream.next().value ?? 0;
+          expect(hashPlan(shuffleKeys(base as unknown as Json, order) as unknown as Plan)).toBe(hashPlan(base));
+        },
+      ),
       { numRuns: 50 },
     );
   });
