@@ -13,7 +13,7 @@ export interface VenvOptions {
 }
 
 /**
- * Returns the path of a Python interpreter with MiniStack installed. Requires Python 3.11 or newer; set `PYTHON` to
+ * Returns the path of a Python interpreter with MiniStack installed. Requires Python 3.15 or newer; set `PYTHON` to
  * override `python3`.
  */
 export const ensureMiniStackVenv = (): string =>
@@ -50,5 +50,5 @@ function run(command: string, args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   if (status === 0) return stdout;
   const output = `${error?.message ?? ''}${stdout ?? ''}${stderr ?? ''}`.trim();
-  throw new Error(`${command} ${args.join(' ')} failed. Python 3.11 or newer with venv is required:\n${output}`);
+  throw new Error(`${command} ${args.join(' ')} failed. Python 3.15 or newer with venv is required:\n${output}`);
 }

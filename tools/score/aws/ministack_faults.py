@@ -48,12 +48,15 @@ wrap(lambda_svc, "_reserved_concurrency")(
     lambda read, _, config: read(lambda_svc._functions[config["FunctionName"]], config)
 )
 # Lambda keeps a process whose handler throws. MiniStack would start a new one for every error.
+HANDLER_FAILURE = "_msFail(err, { trace:"
+if HANDLER_FAILURE not in strict.rt._NODEJS_WORKER_SCRIPT:
+    raise SystemExit("ministack_faults: the Node worker script has changed")
 strict.rt._NODEJS_WORKER_SCRIPT = strict.rt._NODEJS_WORKER_SCRIPT.replace(
-    strict.NEW, strict.NEW.replace('"error"', '"ok"', 1)
+    HANDLER_FAILURE, '_msFail(err, { status: "ok", trace:'
 )
-wrap(strict, "worker_invoke")(
+wrap(strict.rt.Worker, "invoke")(
     lambda invoke, *args, **options: (
-        {**result, "status": "error"} if "errorType" in (result := invoke(*args, **options)) else result
+        {**result, "status": "error"} if "payload" in (result := invoke(*args, **options)) else result
     )
 )
 # An update lets running invocations finish.

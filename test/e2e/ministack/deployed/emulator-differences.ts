@@ -9,7 +9,7 @@ export interface EmulatorDifference {
   readonly untestedReason?: string;
 }
 
-/** Differences in MiniStack 1.5.33 that the strict launcher does not patch. Printed after every run. */
+/** Differences in MiniStack 1.6.4 that the strict launcher does not patch. Printed after every run. */
 export const differences: readonly EmulatorDifference[] = [
   {
     id: 'alarm-events',
