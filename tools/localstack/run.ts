@@ -1,27 +1,25 @@
 // Usage: node tools/localstack/run.ts COMMAND...
 // Runs a command next to a LocalStack, without Docker but in Docker's network layout. LocalStack and its functions have
 // their own network namespace. The command has another, where LocalStack is http://127.0.0.1:4566 and the bridge is
-// docker0. Neither can be reached from outside, and every process ends with the command.
+// docker0. Only the console and the sign-in page of `npm run emulator` can be reached from outside, at 127.0.0.1. Every
+// process ends with the command.
 //
 // The command gets LOCALSTACK_LOGS, a directory that is kept if it fails.
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, openSync, readlinkSync, rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { runInstaller } from '../conda.ts';
 import { pollUntil } from '../k8s/poll.ts';
 import { ensureLocalStack } from './install.ts';
 import { findUnsupportedReason, unshareFlags } from './prerequisites.ts';
+import { forwardConnections, publishPorts, receivePorts } from './published-ports.ts';
 
 const [bridgeAddress, containerAddress, port] = ['172.17.0.1', '172.17.0.2', 4566];
 
-async function run([program = '', ...args]: string[], env: NodeJS.ProcessEnv = {}): Promise<number> {
-  const [code] = await once(spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } }), 'exit');
-  return code ?? 1;
-}
+const waitForExit = async (child: ChildProcess): Promise<number> => (await once(child, 'exit'))[0] ?? 1;
 
 async function startLocalStack(dir: string): Promise<void> {
   const { python, java, jars, node } = ensureLocalStack();
@@ -53,9 +51,7 @@ async function startLocalStack(dir: string): Promise<void> {
   runInstaller('sh', ['-ec', commands.join('\n')]);
   server.stdin?.end('\n');
   // Publishes the port, like `docker run -p`.
-  createServer({ noDelay: true }, (socket) =>
-    pipeline(socket, connect({ port, host: containerAddress, noDelay: true }), socket, () => socket.destroy()),
-  ).listen(port, '127.0.0.1');
+  forwardConnections(createServer(), containerAddress, port).listen(port, '127.0.0.1');
   const isReady = async () => (await fetch(`http://127.0.0.1:${port}/_localstack/health`)).ok;
   await pollUntil('LocalStack', isReady, pollOptions);
 }
@@ -67,13 +63,28 @@ async function runIsolated(command: string[]): Promise<number> {
   ensureLocalStack();
   const dir = mkdtempSync(join(tmpdir(), 'mendgate-localstack-'));
   const self = [process.execPath, import.meta.filename, '--isolated'];
-  const code = await run(['unshare', ...unshareFlags, ...self, ...command], { LOCALSTACK_LOGS: dir });
+  const child = spawn('unshare', [...unshareFlags, ...self, ...command], {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...process.env, LOCALSTACK_LOGS: dir },
+  });
+  // unshare forwards no signal, so closing the channel tells the other side to stop the command.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.connected && child.disconnect());
+  const [code] = await Promise.all([waitForExit(child), publishPorts(child)]);
   if (code === 0) rmSync(dir, { recursive: true, force: true });
   else console.error(`The logs of LocalStack and the functions are in ${dir}`);
   return code;
 }
 
+async function runInNamespace([program = '', ...args]: string[]): Promise<number> {
+  const disconnected = once(process, 'disconnect');
+  // Ctrl+C reaches the command too, which needs time to clean up.
+  process.on('SIGINT', () => {});
+  const ports = await receivePorts();
+  await startLocalStack(String(process.env.LOCALSTACK_LOGS));
+  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...ports } });
+  void disconnected.then(() => child.kill());
+  return waitForExit(child);
+}
+
 const args = process.argv.slice(2);
-if (args[0] !== '--isolated') process.exit(await runIsolated(args));
-await startLocalStack(String(process.env.LOCALSTACK_LOGS));
-process.exit(await run(args.slice(1)));
+process.exit(await (args[0] === '--isolated' ? runInNamespace(args.slice(1)) : runIsolated(args)));

@@ -96,12 +96,13 @@ async function start(options: Options): Promise<void> {
   else if (!alerts) console.log('Send an alert to begin.');
 }
 
-function printAddresses({ emulator, host }: DemoTarget, { url, token, webhook }: DemoDeployment): void {
+function printAddresses({ emulator, host }: DemoTarget, { url, token, webhooks }: DemoDeployment): void {
   console.log(`
 Console  ${url}
 Mailbox  ${url}${mailboxPath}
 CLI      export MENDGATE_TOKEN=${token}; npx mendgate --server ${url} incidents list
-Webhook  ${webhook.url} (bearer token ${webhook.secret})
+Webhook  ${webhooks.alertmanager.url} (bearer token ${webhooks.alertmanager.secret})
+Datadog  ${webhooks.datadog.url} (bearer token ${webhooks.datadog.secret})
 AWS API  ${emulator.endpoint} (${emulator.region})
 Host     ${host.name} (this machine, for connections and channels)
 Config   ${getConfigPath(emulator)} (for --update and npm run aws)

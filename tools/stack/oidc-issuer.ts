@@ -1,4 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, type JWK, jwtVerify, SignJWT } from 'jose';
@@ -30,7 +31,7 @@ export interface OidcIssuer {
  * Starts a minimal OIDC provider. It supports the authorization code flow with PKCE and single-use refresh
  * tokens, and signs users in without a login page.
  */
-export async function serveOidcIssuer(): Promise<OidcIssuer> {
+export async function serveOidcIssuer(port = 0): Promise<OidcIssuer> {
   const { publicKey, privateKey } = await generateKeyPair(alg, { extractable: true });
   const keys = [{ ...(await exportJWK(publicKey)), kid, alg, use: 'sig' }];
   const codes = new Map<string, { challenge: string; redirect: string; nonce: string | null }>();
@@ -103,7 +104,7 @@ export async function serveOidcIssuer(): Promise<OidcIssuer> {
     };
     respond().catch((error: Error) => json(400, { error: 'invalid_grant', error_description: error.message }));
   });
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   const issuer: OidcIssuer = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     client,

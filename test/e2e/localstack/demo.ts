@@ -9,12 +9,18 @@ import { getClientConfig } from '../../../tools/stack/deploy.ts';
 import { account, region } from '../../../tools/stack/up.ts';
 import { root } from '../../support/source-files.ts';
 
+interface Webhook {
+  url: string;
+  secret: string;
+}
+
 /** A running `npm run emulator -- --localstack`. */
 export interface Demo {
   readonly url: string;
   /** The path of the configuration file. */
   readonly config: string;
-  readonly webhook: { url: string; secret: string };
+  readonly webhook: Webhook;
+  readonly datadog: Webhook;
   /** Calls a path under `/api/v1` as the demo's user: POST with a body, otherwise GET. Throws unless it succeeds. */
   call<T>(path: string, body?: object): Promise<T>;
   /** Waits until a stage is printed, and returns all stages without their times. Throws if an incident is escalated. */
@@ -23,10 +29,19 @@ export interface Demo {
   stop(): Promise<number | null>;
 }
 
-/** Runs the documented command, and waits until it prints the console's URL. */
-export async function startDemo(args: readonly string[]): Promise<Demo> {
-  const main = join(root, 'tools', 'stack', 'main.ts');
-  const child = spawn(process.execPath, [main, '--localstack', ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+/** The script of `npm run emulator`. */
+export const emulatorScript = join(root, 'tools', 'stack', 'main.ts');
+
+/**
+ * Runs the documented command, and waits until it prints the console's URL.
+ *
+ * @param options.isNested - Whether to give the command its own LocalStack, so that the test is outside its network.
+ */
+export async function startDemo(args: readonly string[], { isNested = false } = {}): Promise<Demo> {
+  const launcher = isNested ? [join(root, 'tools', 'localstack', 'run.ts'), process.execPath] : [];
+  const child = spawn(process.execPath, [...launcher, emulatorScript, '--localstack', ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const exited = once(child, 'exit');
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk));
@@ -35,10 +50,14 @@ export async function startDemo(args: readonly string[]): Promise<Demo> {
     getAbortReason: () => (child.exitCode === null ? undefined : `the command exited:\n${output}`),
   });
   const { signIn } = await fetchJson<{ signIn: { issuer: string; client: string } }>(`${url}/config.json`);
-  const [, webhookUrl = '', secret = ''] = /^Webhook +(\S+) \(bearer token (\S+)\)/m.exec(output) ?? [];
+  const readWebhook = (label: string): Webhook => {
+    const [, url = '', secret = ''] = new RegExp(`^${label} +(\\S+) \\(bearer token (\\S+)\\)`, 'm').exec(output) ?? [];
+    return { url, secret };
+  };
   return {
     url,
-    webhook: { url: webhookUrl, secret },
+    webhook: readWebhook('Webhook'),
+    datadog: readWebhook('Datadog'),
     config: String(/^Config +(.+) \(/m.exec(output)?.[1]),
     call: async (path, body) =>
       fetchJson(`${url}/api/v1${path}`, {

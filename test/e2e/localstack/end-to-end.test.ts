@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { Lambda } from '@aws-sdk/client-lambda';
 import type { Browser } from 'playwright-core';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
@@ -14,7 +15,7 @@ import { getClientEnvironment } from '../../../tools/stack/up.ts';
 import { launchBrowser } from '../../support/browser/launch.ts';
 import { createSelfTestClient } from '../../support/self-test.ts';
 import { root } from '../../support/source-files.ts';
-import { countCallbacks, type Demo, fetchJson, openApprovalLink, startDemo } from './demo.ts';
+import { countCallbacks, type Demo, emulatorScript, fetchJson, openApprovalLink, startDemo } from './demo.ts';
 
 const unavailable = process.env.LOCALSTACK_LOGS ? undefined : 'LocalStack is started by `.ci/run localstack`';
 const aws = getClientConfig({ endpoint: 'http://127.0.0.1:4566' });
@@ -87,6 +88,18 @@ else {
       const response = await fetch(`${demo.url}/api/v1/incidents`, { headers: { authorization: 'Bearer a.b.c' } });
       expect([response.status, await response.json()]).toEqual([401, { message: 'Unauthorized' }]);
     });
+  });
+
+  test('--update changes the running stack and keeps its incidents', async () => {
+    const listIds = async () => (await demo.call<ListResponse<Incident>>('/incidents')).items.map(({ id }) => id);
+    const before = await listIds();
+    const options = ['--localstack', '--update', demo.config, '-c', 'memory={"api":1536}'];
+    await promisify(execFile)(process.execPath, [emulatorScript, ...options]);
+    expect(await new Lambda(aws).getFunctionConfiguration({ FunctionName: 'mendgate-api' })).toMatchObject({
+      MemorySize: 1536,
+    });
+    expect(before).not.toEqual([]);
+    expect(await listIds()).toEqual(before);
   });
 
   describe('the self-test on LocalStack', () => {

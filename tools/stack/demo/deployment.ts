@@ -7,6 +7,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { createSecretsManagerWriter } from '../../../src/adapters/secrets/secrets-manager.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import type { ClusterTest } from '../../../src/contracts/api/tenancy.ts';
+import type { CreateWebhookRequest } from '../../../src/contracts/api/webhooks.ts';
 import { formatLoginCode, tokenPrefix } from '../../../src/contracts/auth/token.ts';
 import { getIdentityName } from '../../../src/contracts/deployment/clusters.ts';
 import { backlogLabel } from '../../../src/core/evidence/history/aws/record-region.ts';
@@ -16,12 +17,13 @@ import { keys } from '../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { pollUntil } from '../../k8s/poll.ts';
+import { readPublishedPorts } from '../../localstack/published-ports.ts';
 import { bootstrap, deploy, type Emulator, getClientConfig } from '../deploy.ts';
 import { type OidcIssuer, serveOidcIssuer } from '../oidc-issuer.ts';
 import { type AlarmChange, createAlarmPublisher } from './alarm-events.ts';
 import type { ServedCluster } from './cluster-server.ts';
 import { createInvoker, type Invoke } from './invoke.ts';
-import { type Host, listen } from './listen.ts';
+import { type Host, listen, loopback } from './listen.ts';
 import { repeat } from './repeat.ts';
 import { type Backend, serveSite } from './site.ts';
 
@@ -61,8 +63,8 @@ export interface DemoDeployment {
   readonly alarms: EventEmitter<{ change: [AlarmChange] }>;
   /** The origin of the console, the API and the mailbox. */
   readonly url: string;
-  /** The Alertmanager webhook and its bearer token. */
-  readonly webhook: { url: string; secret: string };
+  /** The URL and the bearer token of each source's webhook. */
+  readonly webhooks: Readonly<Record<'alertmanager' | 'datadog', { url: string; secret: string }>>;
   /** The owner's token for the CLI. `access login` would need a browser that can reach the site. */
   readonly token: string;
   /** Waits until each cluster and AWS Region has been read completely. Returns false if that takes over five minutes. */
@@ -94,11 +96,12 @@ export async function deployDemo(
   deployStack: (emulator: Emulator, context: Values) => Promise<Values> = deploy,
 ): Promise<DemoDeployment> {
   const { stack = 'mendgate', tenant = 'default' } = context;
-  const issuer = await serveOidcIssuer();
+  const ports = readPublishedPorts();
+  const issuer = await serveOidcIssuer(ports.issuer);
   cleanup.defer(issuer.close);
   issuer.claims = { sub: owner.subject };
   const site = createServer();
-  const url = await listen(site, cleanup);
+  const url = await listen(site, cleanup, loopback, ports.site);
   const invoke = createInvoker(emulator, stack);
   const prepared = await prepare({ stack, tenant, siteUrl: url, issuer, invoke, cleanup });
 
@@ -118,7 +121,11 @@ export async function deployDemo(
   const call = async <T>(route: string, body?: object) =>
     send<T>(`${url}/api/v1${route}`, await issuer.sign(issuer.claims), body);
   await assertClustersReadable(call, clusters, host);
-  const webhook = await createWebhook(call, url, clusters);
+  const cluster = clusters.length === 1 ? clusters[0]?.id : undefined;
+  const webhooks = {
+    alertmanager: await createWebhook(call, url, { id: 'demo', source: 'alertmanager', cluster }),
+    datadog: await createWebhook(call, url, { id: 'demo-datadog', source: 'datadog', cluster }),
+  };
   const token = await createCliToken(call);
   const regions: string[] = JSON.parse(context.awsRegions ?? '[]');
   const histories = [...clusters.map(({ id }) => id), ...regions.map(getAwsHistory)];
@@ -131,11 +138,11 @@ export async function deployDemo(
     store,
     alarms,
     url,
-    webhook,
+    webhooks,
     token,
     call,
     recordChanges: () => recordHistories(invoke, store, tenant, histories),
-    sendAlert: (payload) => send(webhook.url, webhook.secret, payload),
+    sendAlert: (payload) => send(webhooks.alertmanager.url, webhooks.alertmanager.secret, payload),
   };
 }
 
@@ -159,11 +166,9 @@ async function assertClustersReadable(call: Call, clusters: readonly ServedClust
   }
 }
 
-async function createWebhook(call: Call, siteUrl: string, clusters: readonly ServedCluster[]) {
-  const cluster = clusters.length === 1 ? clusters[0]?.id : undefined;
-  const request = { id: 'demo', source: 'alertmanager', auth: { kind: 'bearer' }, cluster };
-  const { secret } = await call<{ secret: string }>('/webhooks', request);
-  return { url: `${siteUrl}/webhooks/alertmanager/demo`, secret };
+async function createWebhook(call: Call, siteUrl: string, request: Omit<CreateWebhookRequest, 'auth'>) {
+  const { secret } = await call<{ secret: string }>('/webhooks', { ...request, auth: { kind: 'bearer' } });
+  return { url: `${siteUrl}/webhooks/${request.source}/${request.id}`, secret };
 }
 
 async function createCliToken(call: Call): Promise<string> {

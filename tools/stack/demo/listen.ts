@@ -15,9 +15,14 @@ export interface Host {
 
 export const loopback: Host = { address: '127.0.0.1', name: '127.0.0.1' };
 
-/** Listens on a free port until `cleanup` is disposed, and returns the URL. */
-export async function listen(server: Server, cleanup: AsyncDisposableStack, host = loopback): Promise<string> {
-  await once(server.listen(0, host.address), 'listening');
+/** Listens until `cleanup` is disposed, by default on a free port, and returns the URL. */
+export async function listen(
+  server: Server,
+  cleanup: AsyncDisposableStack,
+  host = loopback,
+  port = 0,
+): Promise<string> {
+  await once(server.listen(port, host.address), 'listening');
   cleanup.defer(() => server.close().closeAllConnections());
   const scheme = server instanceof HttpsServer ? 'https' : 'http';
   return `${scheme}://${host.name}:${(server.address() as AddressInfo).port}`;
