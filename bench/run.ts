@@ -15,6 +15,7 @@ import { benchmarkHangingCluster } from './hanging-cluster.ts';
 import { benchmarkIdleMemory } from './idle-memory.ts';
 import { benchmarkLogIngestion } from './knowledge-ingestion.ts';
 import { benchmarkLearning, benchmarkSelection } from './learning.ts';
+import { benchmarkMigration } from './migration.ts';
 import { benchmarkPolicyReplay } from './policy-replay.ts';
 import { benchmarkProbes } from './probes.ts';
 import { benchmarkSearchLatency } from './retrieval/latency.ts';
@@ -45,6 +46,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   'hanging-cluster': benchmarkHangingCluster,
   'storm-crashes': benchmarkCrashRecovery,
   'worst-case': benchmarkWorstCase,
+  migration: benchmarkMigration,
   retrieval: async () => [
     await benchmarkSearchLatency(),
     ...(await benchmarkRetrievalQuality()),

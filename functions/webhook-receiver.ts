@@ -1,6 +1,6 @@
 import { receiveWebhookHandlers } from '../src/core/routes/receive-webhook.ts';
 import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
-import { store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { intakeStore } from '../src/runtime/aws/ports/dynamodb.ts';
 import { alerts, sns } from '../src/runtime/aws/ports/messaging.ts';
 import { parser } from '../src/runtime/aws/ports/parser.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
@@ -10,7 +10,7 @@ import { clock, ids } from '../src/runtime/aws/ports/system.ts';
 export const handler = createRouteHandler([receiveWebhookHandlers], {
   clock,
   ids,
-  store,
+  store: intakeStore,
   alerts,
   secrets,
   sns,

@@ -24,6 +24,7 @@ import { digestRecord, recordKey, recordOutput } from './option-record.ts';
 import { assetPaths } from './paths.ts';
 import { type MendgateProps, resolveProps } from './props.ts';
 import { DeploymentKey, KeyLock, LinkSigningKey, RedactionKey } from './storage/keys.ts';
+import { TableMigration } from './storage/migration.ts';
 import { createStorage, getStorageOutputs, type Storage } from './storage/storage.ts';
 import { attachToVpc } from './vpc.ts';
 import { Authentication } from './web/authentication.ts';
@@ -106,6 +107,8 @@ export class Mendgate extends Construct {
         : new EmailSender(this, 'Email', { from, identity, operator, removalPolicy });
     this.addMonitoring(context, storage, { functions, stateMachines, gateway, topic: operator.topic });
     new KeyLock(this, 'KeyLock', { key, isOwn: props.key === undefined });
+    // LocalStack's open source edition has no custom resources, so `npm run emulator` invokes the function.
+    if (!localStack) new TableMigration(this, 'Migration', { migrator: functions.get('migrator') });
 
     this.url = siteOutputs.Url;
     this.apiUrl = siteOutputs.ApiUrl;

@@ -1,5 +1,5 @@
 import { jsonLanguage } from '@codemirror/lang-json';
-import { formatIssues } from '../../src/contracts/common/errors.ts';
+import { formatSettingIssues } from '../../src/contracts/config/removed-fields.ts';
 import { type SettingName, settingSchemas } from '../../src/contracts/config/settings.ts';
 
 /**
@@ -15,7 +15,7 @@ export function validateSettingDraft(name: SettingName, text: string): string | 
     return `Invalid JSON: ${error instanceof Error ? error.message : 'parse error'}`;
   }
   const result = settingSchemas[name].safeParse(document);
-  return result.success ? undefined : formatIssues(result.error);
+  return result.success ? undefined : formatSettingIssues(name, result.error);
 }
 
 type JsonNode = ReturnType<typeof jsonLanguage.parser.parse>['topNode'];

@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
 import { ACMClient, GetCertificateCommand } from '@aws-sdk/client-acm';
 import { BedrockRuntimeClient, InvokeModelCommand } from '@aws-sdk/client-bedrock-runtime';
 import { CloudFormationClient, DescribeTypeCommand, GetTemplateCommand } from '@aws-sdk/client-cloudformation';
@@ -17,21 +18,28 @@ import { DescribeSecretCommand, GetSecretValueCommand, SecretsManagerClient } fr
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
+import pMap from 'p-map';
 import * as z from 'zod';
 import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
+import { readLayerConfig } from '../../src/adapters/filesystem/default-config.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
+import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
-import { assertTableFormat } from '../../src/adapters/store/dynamodb/table-format.ts';
+import { createDynamoStore } from '../../src/adapters/store/dynamodb/store.ts';
+import { getTableFormat } from '../../src/adapters/store/dynamodb/table-format.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
 import { sweepLimits } from '../../src/core/incidents/rediagnosis/schedule.ts';
+import { listMigratedTypes, migrateItem } from '../../src/core/migrations/migrate.ts';
 import type { Item } from '../../src/core/platform/ports/storage.ts';
-import { assertCompatible, listStoredProblems } from '../../src/core/platform/store/compatibility.ts';
+import { listStoredProblems } from '../../src/core/platform/store/damage.ts';
 import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
+import { openOriginal } from '../../src/runtime/aws/migration/journal.ts';
 import { checkLlm, listRemarks } from '../../src/runtime/local/llm-check.ts';
 import { type CheckId, type DeployContext, getEmulatorHint, InvalidContextError } from '../context.ts';
 import { getJobConsumers } from '../events/job-consumers.ts';
 import { getModelIds } from '../model-ids.ts';
 import { hasStandIn } from '../option-record.ts';
+import { assetPaths } from '../paths.ts';
 import { parseTemplate, type Synthesized } from './assembly.ts';
 import { checkEmail } from './email/check.ts';
 import { getConfirmationCode, listChangesToConfirm } from './option-changes.ts';
@@ -189,7 +197,7 @@ async function compareTemplates(target: Target & Synthesized): Promise<string[]>
 /** A page has up to 1 MB. Partitions come in the order of their hashes, so the first pages are a sample of a large table. */
 const maxScannedPages = 50;
 
-/** Functions fail on data that they cannot read, so the deployment is refused while the running version still works. */
+/** Tries the migration without writing, so that a deployment is refused while the running version still works. */
 async function checkStoredData(target: Target): Promise<string | undefined> {
   // The check of the stack reports this error.
   const stack = await findStack(target).catch(ignoreError('ForeignStackError'));
@@ -199,18 +207,21 @@ async function checkStoredData(target: Target): Promise<string | undefined> {
       ResourceType === 'AWS::DynamoDB::Table' && LogicalResourceId?.includes('IncidentsTable'),
   )?.PhysicalResourceId;
   if (TableName === undefined) throw new LookupError('The deployed stack lists no incidents table.');
-  await assertTableFormat({
-    client: DynamoDBDocumentClient.from(new DynamoDBClient(target.aws)),
-    table: TableName,
-  }).catch(rethrowWithHint);
+  const access = { client: DynamoDBDocumentClient.from(new DynamoDBClient(target.aws)), table: TableName };
+  const format = await getTableFormat(access).catch(rethrowWithHint);
   const items: Item[] = [];
   let pages = 0;
   for await (const { Items = [] } of paginateScan({ client: new DynamoDBClient(target.aws) }, { TableName })) {
     items.push(...Items.map(fromAttributes));
     if (++pages === maxScannedPages) break;
   }
-  assertCompatible(items, `The table ${TableName}`);
-  const problems = listStoredProblems(items).map(({ message }) => message);
+  const defaults = readLayerConfig(join(assetPaths.layers, 'default-config'));
+  const source = { format, defaults, now: systemClock.now(), original: openOriginal(createDynamoStore(access)) };
+  const types = listMigratedTypes(format);
+  const migrated = await pMap(items, (item) => (types.includes(item.type) ? migrateItem(item, source) : [item]), {
+    concurrency: 16,
+  }).catch(rethrowWithHint);
+  const problems = listStoredProblems(migrated.flat()).map(({ message }) => message);
   if (problems.length > 0) return `${problems.length} found: ${problems.slice(0, 5).join('. ')}.`;
   return pages === maxScannedPages ? `Only the first ${maxScannedPages} MB of the table were checked.` : undefined;
 }

@@ -3,6 +3,7 @@ import {
   type OptionalResourceName,
   objectDeletionPermission,
   portPermissions,
+  storePermissions,
 } from '../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
@@ -28,6 +29,7 @@ export type StackResource =
   | 'UndeliveredOutbox'
   | 'UndeliveredEvents'
   | 'ChangeRecorder'
+  | 'Migrator'
   | 'Alarms'
   | 'Logs'
   | AwsRole
@@ -75,6 +77,12 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
   'change-recorder': [
     { actions: ['lambda:InvokeFunction'], resource: 'ChangeRecorder' },
     { actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' },
+  ],
+  migrator: [
+    { actions: [...storePermissions.actions, 'dynamodb:Scan'], resource: 'IncidentsTable' },
+    { actions: ['states:StopExecution'], resource: 'InvestigationMachine', scope: { executions: true } },
+    { actions: ['states:StopExecution'], resource: 'RemediationMachine', scope: { executions: true } },
+    { actions: ['lambda:InvokeFunction'], resource: 'Migrator' },
   ],
 };
 

@@ -135,6 +135,7 @@ function buildArns(stack: Stack, { context, storage, site }: Dependencies) {
     ...getClusterCredentialArns(stack, stack.stackName, context.clusters),
     Alarms: '*',
     ChangeRecorder: getFunctionArn(stack, 'change-recorder'),
+    Migrator: getFunctionArn(stack, 'migrator'),
     ClusterReader: getFunctionArn(stack, 'cluster-reader'),
     UploadsBucket: uploads.bucketArn,
     KnowledgeQueue: jobQueues.knowledge.queue.queueArn,

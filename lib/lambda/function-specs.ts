@@ -7,6 +7,8 @@ import type { Partition } from '../iam/partitions.ts';
 export interface FunctionSpec {
   readonly routes?: readonly RouteGroup[];
   readonly steps?: readonly StepId[];
+  /** The ports of a handler that is neither a route nor a step. */
+  readonly ports?: readonly PortName[];
   /** Must be below the timeout of every state that invokes the function, so that a retry never overlaps an attempt. */
   readonly timeoutSeconds: number;
   /** Table partitions it may read besides `dataFormat`. Default: all, and the index. */
@@ -392,6 +394,13 @@ const specs = {
     timeoutSeconds: apiTimeoutSeconds,
     writes: [...userPartitions, 'dataFormat'],
   },
+  // Only CloudFormation invokes it. It may write any record, but has no key with which to sign one.
+  migrator: {
+    ports: ['workflows'],
+    timeoutSeconds: 900,
+    writes: [],
+    unusedActions: ['states:StartExecution', 'states:SendTaskSuccess'],
+  },
 } satisfies Record<string, FunctionSpec>;
 
 /** A function's name without the stack prefix. */
@@ -410,8 +419,9 @@ export const functionIds = Object.keys(specs) as FunctionId[];
 /** Returns the ports used by any of a function's handlers. */
 export const getFunctionPorts = (id: FunctionId): PortName[] => listPorts(functionSpecs[id]);
 
-function listPorts({ routes = [], steps = [] }: FunctionSpec): PortName[] {
-  return [...new Set([...routes.flatMap((group) => routeWiring[group]), ...steps.flatMap((step) => stepWiring[step])])];
+function listPorts({ routes = [], steps = [], ports = [] }: FunctionSpec): PortName[] {
+  const wired = [...routes.flatMap((group) => routeWiring[group]), ...steps.flatMap((step) => stepWiring[step])];
+  return [...new Set([...wired, ...ports])];
 }
 
 /** A function that calls external systems shares its circuits with the others. */

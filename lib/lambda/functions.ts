@@ -82,7 +82,7 @@ function needsVariable(id: FunctionId, name: string): boolean {
 
 /** Functions that load cluster state or parse files need more memory, and Lambda allocates CPU in proportion to it. */
 const getMemorySize = (id: FunctionId): number =>
-  ['api', 'decision-api', 'workflow', 'knowledge-worker', 'renderer', 'llm-triage'].includes(id) ||
+  ['api', 'decision-api', 'workflow', 'knowledge-worker', 'renderer', 'llm-triage', 'migrator'].includes(id) ||
   getFunctionPorts(id).includes('clusters')
     ? 1024
     : 512;

@@ -1,8 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CloudFormation } from '@aws-sdk/client-cloudformation';
 import { importConfigFile } from '../../lib/context.ts';
 import { buildOutdated } from '../build.ts';
+import { createInvoker } from './demo/invoke.ts';
 import { deploy, getClientConfig, getConfigPath, getMiniStackContext } from './deploy.ts';
 import { getStackFilePath } from './down.ts';
 import type { ContextOptions } from './options.ts';
@@ -41,6 +43,9 @@ export async function updateStack(config: string, { localstack, context }: Conte
     writeFileSync(config, earlier);
     throw error;
   }
+  // LocalStack has no custom resources, so nothing else starts the migration of the table.
+  const [invoke, attempt] = [createInvoker(emulator, StackName), randomUUID()];
+  for (let isDone = !isLocalStack; !isDone;) isDone = (await invoke('migrator', { attempt })) === 'done';
   console.log(`Stack ${StackName} now runs the code of this checkout.`);
 }
 

@@ -12,7 +12,7 @@ import {
 } from '../../../src/core/platform/access/restored-access.ts';
 import type { Item, Key, Write } from '../../../src/core/platform/ports/storage.ts';
 import { chainEntry, describeErasure, verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
-import { findProblem } from '../../../src/core/platform/store/compatibility.ts';
+import { findProblem } from '../../../src/core/platform/store/damage.ts';
 import { hashJson } from '../../../src/core/platform/store/hash.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { type ItemSchema, parseItem, schemas, toItem } from '../../../src/core/platform/store/schemas.ts';

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { DynamoDBClient, paginateQuery, paginateScan } from '@aws-sdk/client-dynamodb';
 import {
@@ -7,19 +8,20 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { RestoreSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
-import { SFNClient, StopExecutionCommand } from '@aws-sdk/client-sfn';
+import { SFNClient } from '@aws-sdk/client-sfn';
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
 import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { systemClock as clock } from '../../../src/adapters/shared/system-clock.ts';
-import { createStepFunctionsWorkflows, getExecutionArn } from '../../../src/adapters/step-functions/workflows.ts';
+import { stopExecution } from '../../../src/adapters/step-functions/workflows.ts';
 import { createDynamoAuditTrail, getAuditKey } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import {
-  assertTableFormat,
-  checkMarker,
+  getTableFormat,
+  readTableFormat,
+  requireCurrentFormat,
   type TableAccess,
   writeMarker,
 } from '../../../src/adapters/store/dynamodb/table-format.ts';
@@ -28,12 +30,15 @@ import { tryParseJson } from '../../../src/contracts/common/json.ts';
 import type { Instant } from '../../../src/contracts/common/time.ts';
 import { tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
 import type { KnowledgeMessage } from '../../../src/contracts/knowledge/ingestion.ts';
+import { dataFormat } from '../../../src/contracts/store/data-format.ts';
 import { nameUser } from '../../../src/core/platform/access/restored-access.ts';
 import { loadTenants } from '../../../src/core/platform/access/tenancy/tenants.ts';
 import type { Key } from '../../../src/core/platform/ports/storage.ts';
-import { assertCompatible, findProblem } from '../../../src/core/platform/store/compatibility.ts';
+import { findProblem } from '../../../src/core/platform/store/damage.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
+import { journalPrefix } from '../../../src/runtime/aws/migration/journal.ts';
+import { closeMigration, convertTable } from '../../../src/runtime/aws/migration/table.ts';
 import { assetPaths } from '../../paths.ts';
 import { listStackSecrets } from '../lifecycle.ts';
 import { readOutput, rethrowWithHint, type Target } from '../target.ts';
@@ -58,6 +63,8 @@ const RestoreOptions = z
 
 type Log = (line: string) => void;
 
+const readDefaults = () => readLayerConfig(join(assetPaths.layers, 'default-config'));
+
 /**
  * Restores a deployment's data in place, as docs/guides/back-up.md describes. It can be repeated after a failure.
  * Without `confirm`, it only checks the backup.
@@ -76,9 +83,17 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   const contents: Contents = { partitions: new Set(), users: new Map() };
   const client = DynamoDBDocumentClient.from(new DynamoDBClient(target.aws));
   const live = { client, table: liveTable };
+  const migration = { access: { client, table: backup.table }, isOutOfTime: () => false };
+  // A table of the user's own gets its earlier data back. A copy is deleted anyway.
+  await using cleanups = new AsyncDisposableStack();
   let plan: RestorePlan;
   try {
-    await assertTableFormat({ client, table: backup.table }, 'The backup').catch(rethrowWithHint);
+    if ((await getTableFormat(migration.access, 'The backup').catch(rethrowWithHint)) !== dataFormat) {
+      log('Migrating the data of an earlier version.');
+      if (options.table !== undefined) cleanups.defer(async () => void (await closeMigration(migration)));
+      const attempt = randomUUID();
+      await convertTable({ ...migration, attempt, clock, defaults: readDefaults() }).catch(rethrowWithHint);
+    }
     await assertLiveFormat(ports, live, tenant).catch(rethrowWithHint);
     await scanTable(target, backup.table, contents, log);
     const request = { primary: tenant, backupAt: backup.at, users: contents.users.values() };
@@ -125,9 +140,9 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
  * backup of the same stack, so the backup's marker also applies to the items that remain.
  */
 async function assertLiveFormat(ports: RestorePorts, live: TableAccess, tenant: string): Promise<void> {
-  if (await checkMarker(live)) return;
+  if ((await readTableFormat(live)) !== undefined) return requireCurrentFormat(live);
   const archive = await ports.readArchive({ tenant, incident: tenantLogId });
-  if (archive.size === 0) await assertTableFormat(live);
+  if (archive.size === 0) await getTableFormat(live);
 }
 
 /** Only keys are kept in memory, because a table can have gigabytes. */
@@ -141,8 +156,7 @@ async function scanTable({ aws }: Target, TableName: string, contents: Contents,
   const client = new DynamoDBClient(aws);
   for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true })) {
     const items = Items.map(fromAttributes);
-    if (logDamage) assertCompatible(items, 'The backup');
-    for (const item of items) {
+    for (const item of items.filter(({ pk }) => !pk.startsWith(journalPrefix))) {
       const problem = logDamage && findProblem(item);
       if (problem) logDamage(`Damaged in the backup: ${problem.message}`);
       contents.partitions.add(item.pk);
@@ -180,13 +194,12 @@ async function connect(target: Target, liveTable: string, backupTable: string): 
     investigation: await readOutput(target, 'InvestigationArn'),
     remediation: await readOutput(target, 'RemediationArn'),
   };
-  const workflows = createStepFunctionsWorkflows({ client: sfn, machines });
   return {
     store,
     clock,
     backup: createDynamoStore({ client, table: backupTable }),
     audit: createDynamoAuditTrail({ client, table: auditTable }),
-    settings: createSettingsReader(store, readLayerConfig(join(assetPaths.layers, 'default-config'))),
+    settings: createSettingsReader(store, readDefaults()),
     undeleteObjects: await openDeletedObjects(target),
     async readArchive(log) {
       const entries = new Map<number, ArchivedEntry>();
@@ -201,10 +214,7 @@ async function connect(target: Target, liveTable: string, backupTable: string): 
           entries.set(Number(sk?.S), { hash: hash?.S ?? '', entry: tryParseJson(entry?.S ?? '') });
       return entries;
     },
-    async stopExecution(machine, name) {
-      if ((await workflows.status(machine, name)) === 'running')
-        await sfn.send(new StopExecutionCommand({ executionArn: getExecutionArn(machines[machine], name) }));
-    },
+    stopExecution: (machine, name) => stopExecution(sfn, machines[machine], name),
   };
 }
 

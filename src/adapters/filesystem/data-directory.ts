@@ -90,7 +90,7 @@ export function openDataDirectory(dir: string): DataDirectory {
 export function lockDataDirectory(path: string): { release(): void } {
   const layout = getDataLayout(path);
   try {
-    initializeDataDirectory(path, layout);
+    initializeDataDirectory(path);
     const lock = acquireLock(layout.lock);
     if (lock === undefined) throw lockedError(path, layout);
     // A killed server may have left stale files, which clients trust while the directory is locked.
@@ -125,7 +125,7 @@ function lockedError(path: string, layout: DataLayout): MendgateError {
 }
 
 /** Generates the keys only with their folder. Replacing a key that is missing would invalidate what it has signed. */
-function createSigningKeys({ signingKeys, approvalKey, auditKey }: DataLayout): void {
+export function createSigningKeys({ signingKeys, approvalKey, auditKey }: DataLayout): void {
   if (existsSync(signingKeys)) return;
   const unfinished = `${signingKeys}${tempSuffix}`;
   makeDirectory(unfinished);

@@ -1,7 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
+import { formatSettingIssues } from '../../contracts/config/removed-fields.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
 import { readLimitedFile } from '../shared/limited-file.ts';
@@ -98,7 +99,7 @@ function parseDocument(name: SettingName, text: string): unknown {
   if (!document.success)
     throw new MendgateError(
       'Unprocessable',
-      `${name}.json: ${formatIssues(document.error)}`,
+      `${name}.json: ${formatSettingIssues(name, document.error)}`,
       'The file replaces the whole default document, so start from a copy of that. Then start or deploy again.',
     );
   return document.data;

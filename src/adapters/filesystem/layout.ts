@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync }
 import { basename, dirname, join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tryParseJson } from '../../contracts/common/json.ts';
-import { assertDataFormat, dataFormat } from '../../contracts/store/data-format.ts';
+import { assertSupportedFormat, dataFormat } from '../../contracts/store/data-format.ts';
 import { tempSuffix, writePrivateFile } from './private-file.ts';
 
 /** Returns the paths of the files in a data directory. */
@@ -17,6 +17,8 @@ export const getDataLayout = (path: string) => ({
   approvalKey: join(path, 'signing-keys', 'approval.pem'),
   auditKey: join(path, 'signing-keys', 'audit.pem'),
   database: join(path, 'mendgate.db'),
+  /** A checked copy of the database in the current format, which is about to replace it. */
+  migrated: join(path, 'mendgate.migrated.db'),
   knowledge: join(path, 'knowledge.db'),
   clusters: join(path, 'clusters', 'clusters.yaml'),
   secrets: join(path, 'secrets'),
@@ -33,16 +35,23 @@ export type DataLayout = ReturnType<typeof getDataLayout>;
  * Writes the marker file to a new or empty directory, or validates an existing marker. Any other directory is rejected,
  * to avoid overwriting unrelated files or changing their permissions.
  */
-export function initializeDataDirectory(path: string, layout: DataLayout): void {
+export function initializeDataDirectory(path: string): void {
   makeDirectory(path);
-  const format = `mendgate.data/${dataFormat}`;
-  if (!validateDataDirectory(path)) writePrivateFile(layout.marker, `${JSON.stringify({ format })}\n`);
+  if (readDataFormat(path) === undefined) writeDataFormat(path, dataFormat);
   // The directory contains keys and tokens. Copying it may have loosened its permissions.
   if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
 }
 
-/** Returns true for a data directory and false for an empty one. Throws for any other, and changes nothing. */
-export function validateDataDirectory(path: string): boolean {
+/** Records the format of a directory's data. */
+export const writeDataFormat = (path: string, format: number): void =>
+  writePrivateFile(getDataLayout(path).marker, `${JSON.stringify({ format: `mendgate.data/${format}` })}\n`);
+
+/**
+ * Returns the format of a data directory, or undefined for an empty one. It changes nothing.
+ *
+ * @throws MendgateError for any other directory, and for a format that this version can neither read nor migrate.
+ */
+export function readDataFormat(path: string): number | undefined {
   const layout = getDataLayout(path);
   if (!statSync(path).isDirectory()) throw notADirectoryError(path);
   const existingFormat = readMarker(layout);
@@ -56,28 +65,42 @@ export function validateDataDirectory(path: string): boolean {
       );
     }
   } else {
-    assertDataFormat(
+    assertSupportedFormat(
       existingFormat,
       `the data directory ${path}`,
       'start with no data: move the directory away, or choose another with --data',
     );
   }
-  return existingFormat !== undefined;
+  return existingFormat;
 }
 
 /**
- * Returns the layout of a data directory for a command that does not lock it. The directory does not have to exist.
+ * Returns the format of a data directory that does not have to exist. One without data has the current format.
  *
- * @throws MendgateError if the directory has data without the current marker.
+ * @throws MendgateError like {@link readDataFormat}.
  */
-export function getCheckedLayout(path: string): DataLayout {
-  const layout = getDataLayout(path);
+export function getDataFormat(path: string): number {
+  const { marker, database } = getDataLayout(path);
   try {
-    if (existsSync(layout.marker) || existsSync(layout.database)) validateDataDirectory(path);
+    return ((existsSync(marker) || existsSync(database)) && readDataFormat(path)) || dataFormat;
   } catch (error) {
     throw mapDirectoryError(error, path);
   }
-  return layout;
+}
+
+/**
+ * Returns the layout of a data directory for a command that reads its database. The directory does not have to exist.
+ *
+ * @throws MendgateError if the directory has data that is not in the current format.
+ */
+export function getCheckedLayout(path: string): DataLayout {
+  const layout = getDataLayout(path);
+  if (getDataFormat(path) === dataFormat && !existsSync(layout.migrated)) return layout;
+  throw new MendgateError(
+    'Unavailable',
+    `the data directory ${path} has the data of an earlier version of Mendgate`,
+    'Stop that version and run `mendgate start`, which migrates the data.',
+  );
 }
 
 /** @throws MendgateError `Unavailable` if a restore stopped while it was swapping files. */

@@ -74,7 +74,7 @@ export const RecoverySettings = z.strictObject({
   /** For how long nothing may fail before a fix is recovered or looks healthy. */
   stabilityWindowSeconds: z.number().min(1).max(21600),
   /** How many requests in a row must succeed to confirm a recovery. A failure of 10 % survives 45 once in 100 times. */
-  minRequests: z.int().min(1).max(100_000),
+  minRequests: z.int().min(1).max(100_000).default(45),
   /** The shortest time between two checks. */
   checkIntervalSeconds: z.int().min(1).max(3600),
   /** How long a rollout may make no progress before the fix is still failing. */
@@ -155,9 +155,9 @@ export const Guardrails = z.strictObject({
     /** The most storage that a plan gives a database. */
     maxStorageGiB: z.int().min(20).max(65_536),
     /** The most concurrency that a plan gives a Lambda function or one of its event sources. */
-    maxConcurrency: z.int().min(1).max(1_000_000),
+    maxConcurrency: z.int().min(1).max(1_000_000).default(1000),
     /** The most read or write units per second that a plan gives a DynamoDB table or one of its indexes. */
-    maxCapacityUnits: z.int().min(1).max(10_000_000),
+    maxCapacityUnits: z.int().min(1).max(10_000_000).default(10_000),
   }),
 });
 export type Guardrails = z.infer<typeof Guardrails>;

@@ -46,6 +46,8 @@ export const EventName = z.enum([
   'keep_requested',
   'plan_requested',
   'fix_reported',
+  // Only logs from data format 4 have it. Their hashes do not allow renaming it.
+  'manual_fix_recorded',
   'approval_reminded',
   'approval_escalated',
   'approval_expired',

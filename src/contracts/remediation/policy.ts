@@ -102,8 +102,10 @@ export const Policy = z
     resolution_requires_approval: z.boolean(),
     /** Plans at these risk levels are refused if they have no rollback, regardless of their band. */
     rollback_required_for: z.array(Risk),
-    /** Actions whose irreversible steps are exempt from the rollback requirements. They always require approval. `runbook.*` names all runbooks. */
+    /** Actions whose irreversible steps are exempt from the rollback requirements. They always require approval. `runbook.*` names all runbooks, and `*` all actions, including those of later releases. */
     irreversible_actions: z.array(z.string()).max(500).optional(),
+    /** Actions that are not exempt, although `irreversible_actions` covers them. */
+    irreversible_actions_except: z.array(z.string()).max(500).optional(),
     freezes: z.array(Freeze).max(50).refine(hasUniqueNames, 'names must be unique').optional(),
     limits: z.array(PolicyLimit).max(20).refine(hasUniqueNames, 'names must be unique').optional(),
   })

@@ -71,6 +71,7 @@ export type CorrelationKey = z.infer<typeof CorrelationKey>;
  * - `notify`: all emails about the approval request are sent.
  * - `announce`: all emails about a change to the incident are sent.
  * - `reconcile`: the incident's status matches its alerts.
+ * - `restart`: the incident, whose workflows a migration has stopped, is investigated again or escalated.
  * - `copy`: the entry is in the audit trail.
  * - `index`: the ended incident is queued for the knowledge base.
  * - `question`: the next work on a follow-up question is queued.
@@ -109,6 +110,15 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     tenant: z.string(),
     incident: z.string(),
     at: Instant,
+  }),
+  z.strictObject({
+    kind: z.literal('restart'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    executions: z.array(z.strictObject({ machine: z.enum(['investigation', 'remediation']), name: z.string() })),
+    needsUser: z.boolean(),
   }),
   z.strictObject({
     kind: z.literal('announce'),
@@ -303,6 +313,9 @@ export const KillSwitch = z.strictObject({
   at: Instant,
 });
 export type KillSwitch = z.infer<typeof KillSwitch>;
+
+/** The `deployedSha256` of a version from before it was recorded. The next start fills it in, and keeps the version. */
+export const unknownDeployment = 'unknown';
 
 /** One saved version of a setting. */
 export const SettingVersion = z.strictObject({

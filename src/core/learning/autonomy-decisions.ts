@@ -14,20 +14,21 @@ import { isRevoked } from './strategies.ts';
 
 /** The key is derived from what the user was shown, because a stored strategy could have the ID of another one. */
 const identify = ({ dataset, cause, name, scope }: Strategy) => hashJson([dataset, cause, name, scope as Json]);
-const getKey = (strategy: Strategy) => keys.autonomyDecision(strategy.tenant, identify(strategy));
+/** Returns the key of a user's decision on a strategy. */
+export const getDecisionKey = (strategy: Strategy) => keys.autonomyDecision(strategy.tenant, identify(strategy));
 const getEndKey = (strategy: Strategy, grant: AutonomyDecision) =>
   keys.grantEnd(strategy.tenant, identify(strategy), grant.at);
 
 /** Loads the latest decision of a user on a strategy's autonomy. */
 export const loadAutonomyDecision = (store: Store, strategy: Strategy) =>
-  loadItem(store, schemas.autonomyDecision, getKey(strategy));
+  loadItem(store, schemas.autonomyDecision, getDecisionKey(strategy));
 
 /** Builds the write that stores a user's decision. */
 export const buildAutonomyDecision = (
   strategy: Strategy,
   previous: Stored<AutonomyDecision> | undefined,
   decision: AutonomyDecision,
-): Write => upsertItem(schemas.autonomyDecision, getKey(strategy), previous, decision);
+): Write => upsertItem(schemas.autonomyDecision, getDecisionKey(strategy), previous, decision);
 
 /** Builds the write that ends a strategy's grant, if it has one. Only a new grant gives autonomy back. */
 export async function buildGrantEnd(store: Store, strategy: Strategy, at: Instant): Promise<Write[]> {

@@ -1,6 +1,7 @@
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { findReason, planReasons } from '../../contracts/remediation/approval-reasons.ts';
+import { mayBeIrreversible } from '../../contracts/remediation/irreversible-actions.ts';
 import {
   type BandFlags,
   isAutomatic,
@@ -126,10 +127,12 @@ export function pickStricterDecision(a: PolicyDecision, b: PolicyDecision): Poli
 
 function findRefusal(policy: Policy, flags: BandFlags, facts: PolicyFacts): string | undefined {
   if (!facts.dryRunPassed) return 'the dry run did not succeed';
-  const isExempt = (action: string) =>
-    policy.irreversible_actions?.some((id) => id === action || (id === 'runbook.*' && action.startsWith('runbook.')));
-  const mayBeIrreversible = isExempt(facts.action) || facts.irreversibleActions?.every(isExempt);
-  if (facts.hasRollback && (!facts.irreversible || mayBeIrreversible)) return undefined;
+  const isExempt = (action: string) => mayBeIrreversible(policy, action);
+  if (
+    facts.hasRollback &&
+    (!facts.irreversible || isExempt(facts.action) || facts.irreversibleActions?.every(isExempt))
+  )
+    return undefined;
   if (flags.rollback_required) return 'the policy requires a rollback and the plan has none';
   return policy.rollback_required_for.includes(facts.risk)
     ? `a ${facts.risk}-risk plan requires a rollback and this one has none`

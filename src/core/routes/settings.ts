@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { tokenSettings } from '../../contracts/auth/scopes.ts';
-import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
+import { formatSettingIssues } from '../../contracts/config/removed-fields.ts';
 import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
@@ -68,7 +69,7 @@ export const settingHandlers = defineHandlers('settings', {
     if (!parsed.success)
       throw new MendgateError(
         'InvalidInput',
-        formatIssues(parsed.error),
+        formatSettingIssues(name, parsed.error),
         'Nothing was changed. Correct the listed fields and retry.',
       );
     const policy = name === 'policy' ? settingSchemas.policy.parse(document) : undefined;

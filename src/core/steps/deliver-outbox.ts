@@ -5,6 +5,7 @@ import { saveSuggestion } from '../drafting/jobs.ts';
 import { indexIncident } from '../incidents/past-incidents.ts';
 import { advanceQuestion } from '../incidents/questions/ask.ts';
 import { reconcileIncident } from '../incidents/reconcile.ts';
+import { restartIncident } from '../incidents/restart.ts';
 import { auditToolCall } from '../llm/tool-call-audit.ts';
 import { deliverAnnouncement } from '../notifications/announcements.ts';
 import { queueForChannels } from '../notifications/channels/routing.ts';
@@ -73,6 +74,10 @@ export const deliverOutbox = defineStep({
     if (row.value.kind === 'index') {
       await indexIncident(ports, row.value);
       return { result: 'indexed' as const };
+    }
+    if (row.value.kind === 'restart') {
+      await restartIncident(ports, row.value);
+      return { result: 'restarted' as const };
     }
     if (row.value.kind === 'summarize') {
       await ports.llmJobs.send(JSON.stringify({ kind: 'summary', tenant, incident } satisfies LlmJob));

@@ -67,7 +67,7 @@ export async function connectCluster(request: ConnectRequest) {
     'reader',
   );
   const layout = getDataLayout(data);
-  initializeDataDirectory(data, layout);
+  initializeDataDirectory(data);
   makeDirectory(dirname(layout.clusters));
   const saved = new Map(
     (existsSync(layout.clusters) ? readClusterFile(layout.clusters) : []).map((config) => [config.id, config]),

@@ -5,10 +5,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { DefaultConfig, SettingName } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { unknownDeployment } from '../../contracts/store/items.ts';
 import { forEachTenant } from '../../core/platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
 import { commit } from '../../core/platform/store/commit.ts';
 import { hashJson } from '../../core/platform/store/hash.ts';
+import { keys } from '../../core/platform/store/keys.ts';
+import { requireItem } from '../../core/platform/store/read.ts';
+import { schemas, updateItem } from '../../core/platform/store/schemas.ts';
 import { buildSettingVersion, loadStoredSetting } from '../../core/platform/store/settings.ts';
 import { defaultTenant } from './bootstrap.ts';
 
@@ -53,6 +57,11 @@ function replaceIfChanged(
   return commit(store, { tenant, incident: tenantLogId }, async () => {
     const saved = await loadStoredSetting(store, tenant, name);
     if (saved === undefined || saved.deployedSha256 === deployedSha256) return { output: null };
+    if (saved.deployedSha256 === unknownDeployment) {
+      const key = keys.setting(tenant, name, saved.version);
+      const stored = await requireItem(store, schemas.setting, key, `setting ${name}`);
+      return { output: null, writes: [updateItem(schemas.setting, stored, { ...stored.value, deployedSha256 })] };
+    }
     const change = { tenant, name, document, deployedSha256, at: clock.now() };
     const previous = { ...saved, value: saved.value ?? saved.document };
     return { ...buildSettingVersion(change, previous, { kind: 'system', id: 'start' }), output: null };

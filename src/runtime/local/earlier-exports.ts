@@ -1,8 +1,9 @@
-// Users report a misdiagnosis with an exported incident, so the exports of earlier versions must still replay. This is
-// the only module that knows their fields.
+// Users report a misdiagnosis with an exported incident, so the exports of earlier versions must still replay.
+
 import * as z from 'zod';
 import { Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { parseLogEntries, splitLogRecords } from '../../core/evidence/logs/entries.ts';
+import { convertVerification } from '../../core/migrations/format-4/verification.ts';
 
 const AnyExport = z.looseObject({ evidence: z.looseObject({ at: Instant, reads: z.array(z.unknown()) }) });
 
@@ -19,25 +20,16 @@ const UnsampledRead = z.looseObject({
 export function translateExport(json: unknown): unknown {
   const { data } = AnyExport.safeParse(json);
   if (data === undefined) return json;
-  const { servedReleases = [], measuredFixes = [], guardrails, evidence, ...fields } = data;
+  const { servedReleases = [], measuredFixes = [], evidence, ...fields } = data;
   // A replay ignores the causes that users could once write themselves.
   const { rules: _, ...record } = evidence;
   return {
     healthyReleases: servedReleases,
     exhaustedFixes: [],
     ...fields,
-    guardrails: translateGuardrails(guardrails),
     measuredFixes: Array.isArray(measuredFixes) ? measuredFixes.map(translateMeasuredFix) : measuredFixes,
     evidence: { ...record, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
   };
-}
-
-const AwsGuardrails = z.looseObject({ aws: z.looseObject({}) });
-
-/** Adds the defaults of the limits that earlier versions did not have. */
-function translateGuardrails(guardrails: unknown): unknown {
-  const { data } = AwsGuardrails.safeParse(guardrails);
-  return data ? { ...data, aws: { maxConcurrency: 1000, maxCapacityUnits: 10_000, ...data.aws } } : guardrails;
 }
 
 /** A fix that was judged when any indicator could show a recovery. */
@@ -48,35 +40,10 @@ const GradedFix = z.looseObject({
   indicators: z.array(z.looseObject({ kind: z.string() })),
 });
 
-/** The default of a setting that these exports do not have. */
-const minRequests = 45;
-
 /** Converts one of an export's `measuredFixes` to the current fields. The caller must still validate the result. */
 function translateMeasuredFix(fix: unknown): unknown {
   const { data } = GradedFix.safeParse(fix);
-  if (data === undefined) return fix;
-  const indicators = data.indicators.map((indicator) => ({
-    ...omit(indicator, ['evidence', 'pauseSeconds']),
-    // The export does not say what a metric or an alert is about.
-    ...(['requests', 'check'].includes(indicator.kind) && { isWork: true }),
-  }));
-  return {
-    ...omit(data, ['reason', 'followsMitigation', 'isRollbackSafe']),
-    ...translateVerdict(data),
-    settings: { minRequests, ...omit(data.settings, ['gapFactor']) },
-    indicators,
-  };
-}
-
-const omit = (fields: object, names: readonly string[]) =>
-  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
-
-function translateVerdict({ verdict, reason }: z.infer<typeof GradedFix>): { verdict: string; reason?: string } {
-  if (reason === 'other_fault') return { verdict: 'looks_healthy', reason };
-  if (verdict === 'better' || verdict === 'no_effect') return { verdict: 'still_failing' };
-  if (verdict !== 'inconclusive') return { verdict, ...(reason && { reason }) };
-  if (reason === 'unreadable' || reason === 'disturbed') return { verdict: 'unverified', reason };
-  return { verdict: 'unverified', reason: reason === 'no_symptom' ? 'unmeasured' : 'overdue' };
+  return data ? convertVerification(data) : fix;
 }
 
 /** Makes a sample of each earlier record, and marks the time between them and the end of the log as unread. */

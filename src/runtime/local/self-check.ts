@@ -9,14 +9,14 @@ import {
   assertRestoreFinished,
   getCheckedLayout,
   mapDirectoryError,
-  validateDataDirectory,
+  readDataFormat,
 } from '../../adapters/filesystem/layout.ts';
 import { openPrograms } from '../../adapters/renderer/programs.ts';
 import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
 import { scanItems } from '../../adapters/store/sqlite/store.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { RenderProgram } from '../../contracts/gitops/rendering.ts';
-import { assertCompatible, currentVersions, listStoredProblems } from '../../core/platform/store/compatibility.ts';
+import { listStoredProblems } from '../../core/platform/store/damage.ts';
 import { toListenError } from './http/listener.ts';
 
 const formatSize = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
@@ -41,7 +41,7 @@ export function checkDataDirectory(data: string): string {
     let existing = resolve(data);
     while (!existsSync(existing)) existing = dirname(existing);
     accessSync(`${existing}/.`, constants.W_OK);
-    if (!existsSync(data) || !validateDataDirectory(data)) return `${data} will be set up at the first start`;
+    if (!existsSync(data) || readDataFormat(data) === undefined) return `${data} will be set up at the first start`;
     assertRestoreFinished(data);
     const problem = findDiskProblem(data);
     if (problem !== undefined)
@@ -66,17 +66,12 @@ export function checkDatabase(data: string): string {
   }
 }
 
-/**
- * Reads every stored record and setting, and returns their problems.
- *
- * @throws MendgateError `Unavailable` if a server would refuse to start on them.
- */
+/** Reads every stored record and setting, and returns their problems. */
 export function findStoredProblems(data: string): MendgateError[] {
   const path = getCheckedLayout(data).database;
   if (!existsSync(path)) return [];
   const database = openDatabaseReadOnly(path);
   try {
-    assertCompatible(scanItems(database, currentVersions), data);
     return listStoredProblems(scanItems(database));
   } finally {
     database.close();

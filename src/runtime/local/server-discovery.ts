@@ -1,4 +1,4 @@
-import { getCheckedLayout } from '../../adapters/filesystem/layout.ts';
+import { getDataFormat } from '../../adapters/filesystem/layout.ts';
 import { findRunningServer, type RunningServer } from '../../adapters/filesystem/server-info.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 
@@ -17,9 +17,9 @@ export function requireRunningServer(dataDir: string): RunningServer {
   }
 }
 
-/** @throws MendgateError if the data directory holds data of another format, which no command may change. */
+/** @throws MendgateError if the data directory holds data of an unsupported format, which no command may change. */
 export function assertDirectoryFormat(dataDir: string): void {
-  getCheckedLayout(dataDir);
+  getDataFormat(dataDir);
 }
 
 /** Whether a server is using the data directory. */

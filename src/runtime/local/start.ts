@@ -11,11 +11,11 @@ import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { createAesEncryptor } from '../../adapters/secrets/aes-encryptor.ts';
 import { createKeyFileSigner } from '../../adapters/secrets/key-signer.ts';
+import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { type Database, openDatabase } from '../../adapters/store/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/store/sqlite/knowledge-index.ts';
 import { createPendingWrites } from '../../adapters/store/sqlite/pending-writes.ts';
 import { openReserveFile } from '../../adapters/store/sqlite/reserve-file.ts';
-import { scanItems } from '../../adapters/store/sqlite/store.ts';
 import { createSocketRegistry } from '../../adapters/websocket/local.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
 import type { Installation } from '../../contracts/api/users.ts';
@@ -34,7 +34,6 @@ import { readRedactionKey, withRedactionKey } from '../../core/platform/common/e
 import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common/secrets/own-patterns.ts';
 import type { Clock } from '../../core/platform/ports/time.ts';
 import { withPriority } from '../../core/platform/store/commit.ts';
-import { assertCompatible, currentVersions } from '../../core/platform/store/compatibility.ts';
 import { loadStoredSetting } from '../../core/platform/store/settings.ts';
 import { openParser } from '../parser/open.ts';
 import { disableWebAssemblyOptimization } from '../parser/webassembly.ts';
@@ -64,6 +63,7 @@ import { startHttpServer } from './http/server.ts';
 import { createSearchModels, type SearchModelOptions } from './knowledge.ts';
 import { limitKnowledgeWrites } from './knowledge-writes.ts';
 import { createLocalLlm } from './llm.ts';
+import { migrateDirectory } from './migration.ts';
 import { findPackageRoot } from './package-root.ts';
 import type { HostAccess } from './probes/ports.ts';
 import { applyProvisioning } from './provisioning/apply.ts';
@@ -173,11 +173,8 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
-    const database = withSpareSpace(directory.path, () =>
-      openDatabase(directory.databasePath, undefined, {
-        checkContent: (existing) => assertCompatible(scanItems(existing, currentVersions), directory.path),
-      }),
-    );
+    await migrateDirectory(directory.path, { defaults: config, clock: systemClock, print: options.print });
+    const database = withSpareSpace(directory.path, () => openDatabase(directory.databasePath));
     cleanups.push(() => database.close());
     const clock = startClock(database, options, cleanups);
     const { telemetry, onError } = await openTelemetry(database, clock, options);

@@ -1,34 +1,34 @@
 import { hash } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
-import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
-import { assertCompatible, listStoredProblems } from '../../../src/core/platform/store/compatibility.ts';
-import { schemas } from '../../../src/core/platform/store/schemas.ts';
-import { loadStateMachines } from '../../../src/runtime/local/state-machines.ts';
+import { dataFormat, earlierFormats } from '../../../src/contracts/store/data-format.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
-import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
-import { runCli, startServerProcess } from '../../support/process/server-process.ts';
-import { currentRelease, listPaths, releases, unpackRelease } from '../../support/releases/releases.ts';
-import { startTestServer } from '../../support/server/http.ts';
+import { startSmtpServer } from '../../support/fakes/smtp-server.ts';
+import {
+  createDataPath,
+  runCli,
+  type ServerProcess,
+  startServerProcess,
+} from '../../support/process/server-process.ts';
+import { getEmailArgs, listLinks } from '../../support/releases/record.ts';
+import { listPaths, releasedFormats, unpackRelease } from '../../support/releases/releases.ts';
 
 /** Unpacks a release, and sets the clock of the processes that the test starts to when it stopped. */
-async function resume(name: string): Promise<string> {
-  const { data, at } = await unpackRelease(name);
-  const source = `const offset = ${Date.parse(at) - Date.now()}; const { now } = Date;
+function resume(format: number) {
+  const release = unpackRelease(format);
+  const source = `const offset = ${Date.parse(release.at) - Date.now()}; const { now } = Date;
     globalThis.Date = class extends Date {
       constructor(...args) { super(...(args.length > 0 ? args : [now() + offset])); }
       static now() { return now() + offset; }
     };`;
   vi.stubEnv('NODE_OPTIONS', `--import=data:text/javascript;base64,${Buffer.from(source).toString('base64')}`);
-  return data;
+  return release;
 }
 
-async function start(data: string) {
-  const server = await startServerProcess(data, ['--demo']);
+async function start(data: string, ...args: string[]) {
+  const server = await startServerProcess(data, ['--demo', ...args]);
   onTestFinished(async () => void (await server.kill('SIGKILL')));
   return server;
 }
@@ -38,87 +38,149 @@ function edit(data: string, sql: string): void {
   expect(database.prepare(sql).run().changes).toBeGreaterThan(0);
 }
 
-describe.each(releases)('the data directory of %s', (release) => {
-  test('is readable, and its waiting plan can be approved and run', { timeout: 240_000 }, async () => {
-    const data = await resume(release);
-    const server = await start(data);
+/** The files that hold data, as opposed to those that a starting server or SQLite creates. */
+const hashData = (data: string) =>
+  ['mendgate.json', 'mendgate.db', 'knowledge.db', 'encryption.key'].map((name) =>
+    hash('sha256', readFileSync(join(data, name))),
+  );
+
+interface Details {
+  incident: { status: string; reason: string };
+  remediations: { outcome: string; reason: string }[];
+}
+const getIncident = (server: ServerProcess, id: string) => server.get<Details>(`/api/v1/incidents/${id}`);
+const listEvents = async (data: string, id: string): Promise<{ event: string; detail: { reason?: string } }[]> =>
+  (await runCli(['--data', data, 'audit', 'show', id, '--format', 'json'])).stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+async function expectIntact(data: string): Promise<void> {
+  expect(await runCli(['--data', data, 'audit', 'verify'])).toMatchObject({ code: 0 });
+  expect((await runCli(['--data', data, 'doctor'])).stdout).toContain('every record and setting can be read');
+}
+
+describe.each(releasedFormats)('the data of format %i', (format) => {
+  test('opens whole, and its waiting plan is approved from an email and verified', { timeout: 240_000 }, async () => {
+    const { data, incidents, link: oldLink } = resume(format);
+    const smtp = await startSmtpServer();
+    onTestFinished(smtp.close);
+    const server = await start(data, ...getEmailArgs(smtp));
     for (const path of listPaths) await server.get(path);
-    const { items } = await server.get<{ items: { name: string; planHash: string; incident: string; kind: string }[] }>(
-      '/api/v1/approvals',
-    );
-    const plans = items.filter(({ kind }) => kind === 'plan_approval');
-    expect(plans).not.toEqual([]);
-    const details = await Promise.all(
-      plans.map(async (request) => {
-        const decision = { verdict: 'approved', planHash: request.planHash };
-        expect((await server.send('POST', `/api/v1/approvals/${request.name}/decision`, decision)).status).toBe(200);
-        return `/api/v1/incidents/${request.incident}`;
-      }),
-    );
-    await pollUntil(
-      'the verdict',
-      async () => {
-        const pages = await Promise.all(
-          details.map((path) => server.get<{ remediations: { outcome?: string }[] }>(path)),
-        );
-        return pages.some(({ remediations }) => remediations.some(({ outcome }) => outcome === 'looks_healthy'));
-      },
-      { timeoutMs: 110_000 },
-    );
-    expect((await runCli(['--data', data, 'audit', 'verify'])).code).toBe(0);
-    expect((await runCli(['--data', data, 'doctor'])).stdout).toContain('every record and setting can be read');
+    for (const id of Object.values(incidents)) await getIncident(server, id);
+    expect((await getIncident(server, incidents.fixed)).incident.status).toMatch(/recovered|looks_healthy/);
+    expect(await server.get('/api/v1/runbooks/mail-queue')).toMatchObject({ runbook: { active: { version: 1 } } });
+
+    const open = async (link: string) => (await server.send('POST', '/api/v1/links/open', { link })).body as Opened;
+    const findLink = async () => (await Promise.all(listLinks(smtp).map(open))).find(isWaiting);
+    const isWaiting = ({ incident }: Opened) => incident?.id === incidents.waiting;
+    type Opened = { incident?: { id: string }; approvalRequest: { name: string; planHash: string } };
+    const { approvalRequest } =
+      format === 4 ? await pollUntil('a new email', findLink, { timeoutMs: 60_000 }) : await open(oldLink);
+    const decision = { verdict: 'approved', planHash: approvalRequest.planHash };
+    expect(await server.send('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, decision)).toMatchObject({
+      status: 200,
+    });
+    const isHealthy = async () => (await getIncident(server, incidents.waiting)).incident.status === 'looks_healthy';
+    await pollUntil('the verdict', isHealthy, { timeoutMs: 110_000 });
+
+    const [verifying, running] = [
+      await listEvents(data, incidents.verifying),
+      await listEvents(data, incidents.running),
+    ];
+    for (const events of [verifying, running])
+      expect(events.filter(({ event }) => event === 'operation_started')).toHaveLength(1);
+    const restarts = verifying.filter(({ event }) => event === 'investigation_restarted');
+    const { incident } = await getIncident(server, incidents.running);
+    if (format === 4) {
+      expect(restarts).toMatchObject([{ detail: { reason: expect.stringContaining('was upgraded') } }]);
+      expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining('no further step runs') });
+    } else {
+      expect(restarts).toEqual([]);
+      expect(incident.status).not.toBe('escalated');
+    }
+    await expectIntact(data);
+    expect(readdirSync(data).filter((name) => name.includes('migrated'))).toEqual([]);
+  });
+
+  test('is restored from its backup, into a new directory and over itself', async () => {
+    const { data, backup, incidents } = resume(format);
+    for (const target of [createDataPath(), data]) {
+      const args = ['--data', target, 'server', 'restore', backup, '--replace', '--confirm-user', 'ada'];
+      expect(await runCli(args)).toMatchObject({ code: 0 });
+      const server = await start(target);
+      const { items } = await server.get<{ items: { id: string }[] }>('/api/v1/incidents');
+      expect(items.map(({ id }) => id)).toEqual(expect.arrayContaining(Object.values(incidents)));
+      expect(await server.get('/api/v1/settings/workflow')).toMatchObject({ document: { groupWaitSeconds: 1 } });
+      await expectIntact(target);
+      await server.kill('SIGTERM');
+    }
   });
 });
 
-// Recording this version takes most of a minute, so the tests of both stores are in one file.
-describe.each(releases)('the table of %s', (release) => {
-  test('has only records and settings that can be read', async () => {
-    const items = (await unpackRelease(release)).table.map(fromAttributes);
-    expect(new Set(items.map(({ type }) => type)).size).toBeGreaterThan(35);
-    assertCompatible(items, 'the table');
-    expect(listStoredProblems(items)).toEqual([]);
+describe('a migration', () => {
+  const [oldest] = earlierFormats;
+
+  test('that fails changes no data, names the record, and succeeds once that is corrected', async () => {
+    const { data } = resume(oldest);
+    edit(data, "UPDATE records SET body = json_set(body, '$.unknownField', 1) WHERE type = 'VERIFICATION'");
+    const before = hashData(data);
+    await expect(start(data)).rejects.toThrow(/VERIFICATION#\w+ of data format 4 cannot be migrated/);
+    expect(hashData(data)).toEqual(before);
+    edit(data, "UPDATE records SET body = json_remove(body, '$.unknownField')");
+    await start(data);
+    await expectIntact(data);
   });
 
-  test('belongs to workflows whose states still exist, so that they can continue', async () => {
-    const current = Object.values(loadStateMachines());
-    for (const [index, { States }] of (await unpackRelease(release)).machines.entries())
-      expect(Object.keys(States).filter((state) => !current[index]?.states.has(state))).toEqual([]);
+  test('ignores the copy of an attempt that was killed before it changed the format', async () => {
+    const { data } = resume(oldest);
+    for (const name of ['mendgate.migrated.db', 'mendgate.migrated.db.unfinished'])
+      writeFileSync(join(data, name), 'x');
+    await start(data);
+    await expectIntact(data);
   });
 
-  test.skipIf(dynoxideSkipReason)('is served by the API, whichever record is damaged', async () => {
-    const { table } = await unpackRelease(release);
-    const dynamo = await startDynoxide();
-    onTestFinished(dynamo.close);
-    const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, store: createDynamoStore(dynamo) }) });
-    const put = (Item: object) => dynamo.client.send(new PutCommand({ TableName: dynamo.table, Item }));
-    for (const item of table) await put(item);
-    const get = (path: string) => server.send('GET', path, { as: 'owner' });
-    const listFailures = async () => {
-      const statuses = await Promise.all(listPaths.map(async (path) => (await get(path)).status));
-      return listPaths.filter((_, index) => statuses[index] !== 200);
-    };
-    expect(await listFailures()).toEqual([]);
-    expect((await get('/api/v1/approvals')).body.items).not.toEqual([]);
+  test('that was killed after it changed the format is completed', async () => {
+    const [{ data: migrated }, { data }] = [resume(oldest), resume(oldest)];
+    await (await start(migrated)).kill('SIGTERM');
+    renameSync(join(migrated, 'mendgate.db'), join(data, 'mendgate.migrated.db'));
+    for (const name of ['mendgate.json', 'signing-keys']) renameSync(join(migrated, name), join(data, name));
+    expect((await runCli(['--data', data, 'audit', 'verify'])).stderr).toContain('mendgate start');
+    await start(data);
+    await expectIntact(data);
+  });
 
-    // These are single documents, not entries of a list.
-    const documents: string[] = [schemas.tenants, schemas.projects, schemas.setting].map(({ type }) => type);
-    const others = table.filter(({ type, sk, pk }) => !documents.includes(String(type)) && !/owner/.test(`${pk}${sk}`));
-    for (const item of others) await put({ ...item, body: '{"damaged' });
-    expect(await listFailures()).toEqual([]);
+  test('can be preceded by a backup with the new version', async () => {
+    const { data, backup } = resume(oldest);
+    expect(await runCli(['--data', data, 'server', 'backup', `${backup}.2`])).toMatchObject({ code: 0 });
+    expect(await runCli(['server', 'restore', `${backup}.2`, '--check'])).toMatchObject({ code: 0 });
+    expect(existsSync(join(data, 'signing-keys'))).toBe(false);
+  });
 
-    // An entry that is intact can refer to a damaged record.
-    for (const item of others) if (item.list !== undefined && item.type !== schemas.user.type) await put(item);
-    expect(await listFailures()).toEqual([]);
+  test('keeps a saved setting that a deployed document had not replaced, until that document changes', async () => {
+    const { data } = resume(oldest);
+    const folder = join(data, '..');
+    renameSync(join(folder, 'release.json'), join(folder, 'release'));
+    for (const [patterns, expected] of [
+      [['first'], []],
+      [['second'], ['second']],
+    ]) {
+      writeFileSync(join(folder, 'masking.json'), JSON.stringify({ patterns }));
+      const server = await start(data, '--default-config', folder);
+      expect(await server.get('/api/v1/settings/masking')).toMatchObject({ document: { patterns: expected } });
+      await server.kill('SIGTERM');
+    }
   });
 });
 
-test('commands refuse the data directory of a development version, and change no file in it', async () => {
-  const data = await resume(currentRelease);
-  const backup = join(data, '../backup.tar.gz');
-  expect(await runCli(['--data', data, 'server', 'backup', backup])).toMatchObject({ code: 0 });
+test.each([
+  [3, 'was written by an earlier development version'],
+  [dataFormat + 1, 'was written by a newer version'],
+])('commands refuse a data directory of format %i, and change no file in it', async (format, message) => {
+  const { data, backup } = resume(dataFormat);
   const remote = 'http://127.0.0.1:2';
   writeFileSync(join(data, 'logins.json'), JSON.stringify({ tokens: { [remote]: 't0ken' } }));
-  writeFileSync(join(data, 'mendgate.json'), '{"format":"mendgate.data/1"}');
+  writeFileSync(join(data, 'mendgate.json'), `{"format":"mendgate.data/${format}"}`);
   const hashFiles = () =>
     readdirSync(data, { recursive: true, withFileTypes: true }).map((entry) => [
       entry.name,
@@ -136,22 +198,14 @@ test('commands refuse the data directory of a development version, and change no
     ['server', 'restore', backup, '--replace'],
   ]) {
     const { code, stdout, stderr } = await runCli(['--data', data, ...command]);
-    expect(stdout + stderr, command.join(' ')).toContain('was written by an earlier development version');
+    expect(stdout + stderr, command.join(' ')).toContain(message);
     expect(code).not.toBe(0);
     expect(hashFiles()).toEqual(before);
   }
 });
 
-test('a server refuses the data of a newer release, and leaves it unchanged', async () => {
-  const data = await resume(currentRelease);
-  edit(data, "UPDATE records SET v = 999 WHERE type = 'USER'");
-  const before = readFileSync(join(data, 'mendgate.db'));
-  await expect(start(data)).rejects.toThrow('was written by a newer Mendgate');
-  expect(readFileSync(join(data, 'mendgate.db')).equals(before)).toBe(true);
-});
-
 test('an invalid setting and a damaged record are reported, and the setting can be replaced', async () => {
-  const data = await resume(currentRelease);
+  const { data } = resume(dataFormat);
   await (await start(data)).kill('SIGTERM');
   edit(data, `UPDATE records SET body = json_set(body, '$.document.removedField', 1) WHERE pk LIKE '%#SETTING#policy'`);
   edit(data, "UPDATE records SET body = '{not JSON' WHERE type = 'SILENCE'");

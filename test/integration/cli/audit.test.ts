@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { getDataLayout, initializeDataDirectory } from '../../../src/adapters/filesystem/layout.ts';
+import { initializeDataDirectory } from '../../../src/adapters/filesystem/layout.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import { type AuditEntry, type AuditEntryDraft, tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
@@ -31,7 +31,7 @@ const logDraft = (subject: string): AuditEntryDraft => ({
  */
 async function seedDataDirectory({ anchored = false } = {}): Promise<{ data: string; close(): void }> {
   const data = createTempDir();
-  initializeDataDirectory(data, getDataLayout(data));
+  initializeDataDirectory(data);
   const database = openDatabase(join(data, 'mendgate.db'));
   onTestFinished(() => database.close());
   const store = createSqliteStore(database);
@@ -309,7 +309,7 @@ describe('audit verify is read-only', () => {
 
   test('reads the write-ahead log of a killed server without checkpointing it', async () => {
     const data = createTempDir();
-    initializeDataDirectory(data, getDataLayout(data));
+    initializeDataDirectory(data);
     const database = pathToFileURL(repoPath('src/adapters/store/sqlite/database.ts')).href;
     const killed = spawnSync(process.execPath, [
       '--input-type=module',

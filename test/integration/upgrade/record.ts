@@ -1,10 +1,9 @@
-// Usage: node test/integration/upgrade/record.ts VERSION
-// Saves what this checkout stores as test/fixtures/releases/VERSION.tar.gz. The upgrade tests of later versions read it.
+// Usage: node test/integration/upgrade/record.ts [CHECKOUT]
+// Saves what a checkout stores in test/fixtures/releases/, under its data format. Later versions must open it.
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { resolve } from 'node:path';
 import { recordRelease } from '../../support/releases/record.ts';
-import { releasesFolder } from '../../support/releases/releases.ts';
+import { locateRelease } from '../../support/releases/releases.ts';
 
-const [version] = process.argv.slice(2);
-if (version === undefined) throw new Error('Name the version, such as 0.1.0.');
-writeFileSync(join(releasesFolder, `${version}.tar.gz`), await recordRelease());
+const { format, archive } = await recordRelease(resolve(process.argv[2] ?? '.'));
+writeFileSync(locateRelease(format), archive);

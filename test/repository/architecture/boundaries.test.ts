@@ -39,6 +39,7 @@ const coreFeatures = [
   'notifications',
   'drafting',
   'setup',
+  'migrations',
 ].map((name) => `src/core/${name}/`);
 
 const contracts = 'src/contracts/';

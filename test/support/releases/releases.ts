@@ -1,36 +1,24 @@
 import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
+import { dataFormat, earlierFormats } from '../../../src/contracts/store/data-format.ts';
 import { createTempDir } from '../process/run-cli.ts';
-import { recordRelease } from './record.ts';
+import type { Release } from './record.ts';
 
-/** The folder with an archive of each published release. */
-export const releasesFolder = join(import.meta.dirname, '../../fixtures/releases');
+/** Every format that has been released. Each must have been recorded. */
+export const releasedFormats = [...earlierFormats, dataFormat];
 
-/** The release that is recorded from this checkout on first use. */
-export const currentRelease = 'this version';
-let currentArchive: Promise<Buffer> | undefined;
-
-/** The names that `unpackRelease` accepts. */
-export const releases = [currentRelease, ...globSync('*.tar.gz', { cwd: releasesFolder })];
-
-interface Release {
-  /** When its server stopped. */
-  at: string;
-  /** The attributes of its DynamoDB items. */
-  table: Record<string, unknown>[];
-  /** Its investigation and remediation state machines. */
-  machines: { States: Record<string, unknown> }[];
-}
+/** Returns the path of a format's archive. */
+export const locateRelease = (format: number): string =>
+  join(import.meta.dirname, `../../fixtures/releases/format-${format}.tar.gz`);
 
 /** Unpacks a release for the current test. `data` is its data directory. */
-export async function unpackRelease(name: string): Promise<Release & { data: string }> {
-  if (name === currentRelease) currentArchive ??= recordRelease();
-  const input = name === currentRelease ? await currentArchive : readFileSync(join(releasesFolder, name));
+export function unpackRelease(format: number): Release & { data: string; backup: string } {
   const directory = createTempDir();
-  execFileSync('tar', ['-xzf', '-', '-C', directory, '--no-same-owner'], { input });
-  return { ...JSON.parse(readFileSync(join(directory, 'release.json'), 'utf8')), data: join(directory, 'data') };
+  execFileSync('tar', ['-xzf', locateRelease(format), '-C', directory, '--no-same-owner']);
+  const release: Release = JSON.parse(readFileSync(join(directory, 'release.json'), 'utf8'));
+  return { ...release, data: join(directory, 'data'), backup: join(directory, 'backup.tar.gz') };
 }
 
 /** The paths that can be read without knowing an ID, which include every list. */

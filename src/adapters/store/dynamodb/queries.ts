@@ -1,5 +1,5 @@
-import { type DynamoDBDocumentClient, QueryCommand, type QueryCommandInput } from '@aws-sdk/lib-dynamodb';
-import type { Item, Page, Store } from '../../../core/platform/ports/storage.ts';
+import { type DynamoDBDocumentClient, paginateScan, QueryCommand, type QueryCommandInput } from '@aws-sdk/lib-dynamodb';
+import type { Item, Key, Page, Store } from '../../../core/platform/ports/storage.ts';
 import { compareKeys, decodeCursor, encodeCursor, getPrefixUpperBound } from '../../shared/pagination.ts';
 import { storeLimits, validateKeyPart, validatePageSize } from '../../shared/store-limits.ts';
 import { fromAttributes } from './item.ts';
@@ -82,4 +82,22 @@ function toPage(found: readonly Item[], limit: number | undefined, getCursor: (l
   const items = found.slice(0, limit ?? found.length);
   const last = items.at(-1);
   return found.length > items.length && last !== undefined ? { items, cursor: getCursor(last) } : { items };
+}
+
+/** Reads the items of some types from a whole table. Each page but the last has the key after which the next one starts. */
+export async function* scanTypes(
+  { client, table }: { client: DynamoDBDocumentClient; table: string },
+  types: readonly string[],
+  startingToken?: Key,
+): AsyncGenerator<{ items: Item[]; after: Key | undefined }> {
+  const values = Object.fromEntries(types.map((type, index) => [`:type${index}`, type]));
+  const scan = {
+    TableName: table,
+    ConsistentRead: true,
+    FilterExpression: `#type IN (${Object.keys(values).join(', ')})`,
+    ExpressionAttributeNames: { '#type': 'type' },
+    ExpressionAttributeValues: values,
+  };
+  for await (const { Items = [], LastEvaluatedKey } of paginateScan({ client, startingToken }, scan))
+    yield { items: Items.map(fromAttributes), after: LastEvaluatedKey as Key | undefined };
 }

@@ -1,7 +1,7 @@
 // One item of the table records the format of its data. It is written before any other item.
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { assertDataFormat, dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
+import { assertSupportedFormat, dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
 import type { Store } from '../../../core/platform/ports/storage.ts';
 import { mapDynamoError } from './errors.ts';
 import { createDynamoStore } from './store.ts';
@@ -12,8 +12,6 @@ export interface TableAccess {
   table: string;
 }
 
-/** The format of a table that has items but no marker. */
-const unmarkedFormat = 1;
 const alternative = 'start with no data in a stack of another name';
 
 /** The table has no marker, and the caller may not scan it to find out whether it is empty. */
@@ -28,34 +26,56 @@ export class UnmarkedTableError extends MendgateError {
 }
 
 /**
- * Returns whether a table has the marker.
+ * Returns the format in a table's marker, or undefined if it has none.
  *
- * @throws MendgateError `Unavailable` if the marker names another format.
+ * @throws MendgateError `Unavailable` if this release can neither read nor migrate that format.
  */
-export async function checkMarker(access: TableAccess, location = `The table ${access.table}`): Promise<boolean> {
+export async function readTableFormat(access: TableAccess, location = `The table ${access.table}`) {
   const marker = await createDynamoStore(access).get(dataFormatKey);
-  if (marker !== undefined) assertDataFormat(Number(marker.body.format), location, alternative);
-  return marker !== undefined;
+  if (marker === undefined) return undefined;
+  assertSupportedFormat(Number(marker.body.format), location, alternative);
+  return Number(marker.body.format);
 }
 
 /**
- * Checks that a table has the current marker. It needs permission to read only that item.
+ * Returns the format of a table that has a marker. It needs permission to read only that item.
  *
- * @throws MendgateError `Unavailable` if it does not.
+ * @throws MendgateError `Unavailable` if it has none, or like {@link readTableFormat}.
  */
-export async function requireMarker(access: TableAccess): Promise<void> {
-  if (!(await checkMarker(access))) throw new UnmarkedTableError(access.table);
+export async function requireMarker(access: TableAccess): Promise<number> {
+  const format = await readTableFormat(access);
+  if (format === undefined) throw new UnmarkedTableError(access.table);
+  return format;
 }
 
 /**
- * Checks that a table is empty or has the current marker. It changes nothing.
+ * Checks that a table has the current format.
  *
- * @throws MendgateError `Unavailable` if the table has data of another format.
+ * @throws MendgateError `Contended` while it has yet to be migrated, because workflows retry that for the longest.
  */
-export async function assertTableFormat(access: TableAccess, location = `The table ${access.table}`): Promise<void> {
+export async function requireCurrentFormat(access: TableAccess): Promise<void> {
+  if ((await requireMarker(access)) !== dataFormat)
+    throw new MendgateError(
+      'Contended',
+      `The table ${access.table} is being migrated to data format ${dataFormat}`,
+      'Nothing was changed. Try again when the deployment has ended.',
+    );
+}
+
+/**
+ * Returns the format of a table, which is the current one if it is empty. It changes nothing.
+ *
+ * @throws MendgateError `Unavailable` if it has items but no marker, or like {@link readTableFormat}.
+ */
+export async function getTableFormat(access: TableAccess, location = `The table ${access.table}`): Promise<number> {
   // The marker is read last, because another process can mark a new table and write to it between the two reads.
-  if ((await isEmpty(access)) || (await checkMarker(access, location))) return;
-  assertDataFormat(unmarkedFormat, location, alternative);
+  const format = (await isEmpty(access)) ? dataFormat : await readTableFormat(access, location);
+  if (format !== undefined) return format;
+  throw new MendgateError(
+    'Unavailable',
+    `${location} has no record of its data format, so it was written by an earlier development version of Mendgate`,
+    `Nothing was changed. Use the version that wrote it, or ${alternative}.`,
+  );
 }
 
 async function isEmpty({ client, table }: TableAccess): Promise<boolean> {
@@ -71,25 +91,25 @@ async function isEmpty({ client, table }: TableAccess): Promise<boolean> {
 export async function writeMarker(access: TableAccess): Promise<void> {
   const put = { ...dataFormatKey, type: 'FORMAT', v: 1, rev: 1, body: { format: dataFormat } };
   const { ok } = await createDynamoStore(access).write([{ put, when: 'absent' }]);
-  if (!ok) await requireMarker(access);
+  if (!ok) await requireCurrentFormat(access);
 }
 
 /**
  * Marks an empty table, or checks the marker of any other. Several processes can do this at the same time.
  *
- * @throws MendgateError `Unavailable` if the table has data of another format.
+ * @throws MendgateError if the table has data of another format.
  */
 export async function initializeTable(access: TableAccess): Promise<void> {
-  if (await checkMarker(access)) return;
-  await assertTableFormat(access);
+  if ((await readTableFormat(access)) !== undefined) return requireCurrentFormat(access);
+  await getTableFormat(access);
   await writeMarker(access);
 }
 
 /** Creates a store that neither reads nor writes until `check` has passed. Only a check that failed is repeated. */
-export function createCheckedStore(access: TableAccess, check: (access: TableAccess) => Promise<void>): Store {
+export function createCheckedStore(access: TableAccess, check: (access: TableAccess) => Promise<unknown>): Store {
   const store = createDynamoStore(access);
-  let result: Promise<void> | undefined;
-  function checkOnce(): Promise<void> {
+  let result: Promise<unknown> | undefined;
+  function checkOnce(): Promise<unknown> {
     result ??= check(access).catch((error: unknown) => {
       result = undefined;
       throw error;

@@ -34,15 +34,13 @@ interface OpenOptions {
   extension?: string;
   /** The check reads the whole file, which takes too long for a large one. */
   skipIntegrityCheck?: boolean;
-  /** Called for an existing database before it is migrated, so that a refusal leaves it usable by the earlier release. */
-  checkContent?(database: Database): void;
 }
 
 /** Opens or creates the database at `path`, which may be `:memory:`, and applies pending migrations. */
 export function openDatabase(
   path: string,
   steps: readonly string[] = migrations,
-  { extension, skipIntegrityCheck, checkContent }: OpenOptions = {},
+  { extension, skipIntegrityCheck }: OpenOptions = {},
 ): Database {
   let sqlite: DatabaseSync | undefined;
   try {
@@ -64,7 +62,6 @@ export function openDatabase(
     // Otherwise erased content stays in free pages, and in every copy of the file.
     sqlite.exec('PRAGMA secure_delete = ON');
     const database = wrapDatabase(sqlite, path);
-    if (getSchemaVersion(database, path, steps) > 0) checkContent?.(database);
     migrate(database, path, steps);
     return database;
   } catch (error) {

@@ -63,16 +63,14 @@ const fromRow = (row: RecordRow): Item => ({
   body: parseItemBody(row.body),
 });
 
-/**
- * Iterates over all items. With `except`, it skips those that have the given version of their type without reading
- * their bodies.
- */
-export function* scanItems(db: Database, except: Readonly<Record<string, number>> = {}): Generator<Item> {
+/** Iterates over all items, or over those of some types. */
+export function* scanItems(db: Database, types?: readonly string[]): Generator<Item> {
   for (let after = 0; ;) {
     const rows = db.all<RecordRow & { rowid: number }>(
-      `SELECT rowid, ${columns} FROM records WHERE rowid > ? AND v IS NOT (? ->> type) ORDER BY rowid LIMIT 200`,
+      `SELECT rowid, ${columns} FROM records
+       WHERE rowid > ?1 AND (?2 IS NULL OR type IN (SELECT value FROM json_each(?2))) ORDER BY rowid LIMIT 200`,
       after,
-      JSON.stringify(except),
+      types ? JSON.stringify(types) : null,
     );
     if (rows.length === 0) return;
     yield* rows.map(fromRow);

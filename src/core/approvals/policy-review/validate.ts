@@ -107,10 +107,11 @@ function* findProblems(policy: Policy): Generator<string> {
       for (const problem of checkCondition(when, countPatterns)) if (problem) yield `${list}.${index}.when: ${problem}`;
   if (estimatePolicyCost(policy) > maxPolicyCost)
     yield 'the conditions are too complex together; use "in" instead of a loop, and shorter patterns';
-  for (const [index, action] of (policy.irreversible_actions ?? []).entries()) {
-    const problem = action !== 'runbook.*' && findUnknownValue('plan.action', action);
-    if (problem) yield `irreversible_actions.${index}: ${problem}`;
-  }
+  for (const list of ['irreversible_actions', 'irreversible_actions_except'] as const)
+    for (const [index, action] of (policy[list] ?? []).entries()) {
+      const problem = !['*', 'runbook.*'].includes(action) && findUnknownValue('plan.action', action);
+      if (problem) yield `${list}.${index}: ${problem}`;
+    }
 }
 
 /**

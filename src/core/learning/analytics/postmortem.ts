@@ -44,6 +44,7 @@ const milestones: Readonly<Partial<Record<EventName, string>>> = {
   steps_taken: 'Steps taken',
   steps_reported: 'Steps reported as run',
   fix_reported: 'Fixed another way',
+  manual_fix_recorded: 'Fixed another way',
   steps_observed: 'Change by a user seen',
   execution_started: 'Execution started',
   execution_stopped: 'Execution stopped',

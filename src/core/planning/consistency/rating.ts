@@ -48,6 +48,9 @@ function assumeBestCase(plan: PlanEffect, effect: Effect): Effect[] {
   return [isTrusted(effect.source) && isRoutineEdit(plan, restored) ? restored : effect];
 }
 
+/** Runs the rules whose objections hold whatever the state of the cluster is. */
+export const checkWithoutObjects = (plan: Plan, cluster: ClusterState) => checkSafety({ plan, cluster }, rules);
+
 /**
  * Checks that a plan's rating, its warnings and what it has confirmed are no milder than its steps.
  *
@@ -55,7 +58,7 @@ function assumeBestCase(plan: PlanEffect, effect: Effect): Effect[] {
  */
 export function findRatingViolation(plan: Plan, cluster: ClusterState): Violation | undefined {
   const { warnings = [], toConfirm = [], runbook, steps } = plan;
-  const found = checkSafety({ plan, cluster }, rules);
+  const found = checkWithoutObjects(plan, cluster);
   const [level, mildest] = [summarizeSafety(plan).level, summarizeSafety(found).level];
   if (SafetyLevel.options.indexOf(level) < SafetyLevel.options.indexOf(mildest))
     return toViolation('rating', safetyLevelLabels[level], `no less than ${safetyLevelLabels[mildest]}`);

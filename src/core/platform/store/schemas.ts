@@ -62,6 +62,7 @@ import {
 import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
 import { ActiveRunbook, Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
+import { dataFormat } from '../../../contracts/store/data-format.ts';
 import {
   ActiveIncident,
   AlarmContributors,
@@ -96,28 +97,14 @@ import { Tenants } from '../../../contracts/tenancy/tenant.ts';
 import type { Item, Key, Write } from '../ports/storage.ts';
 import { approvalOrderPrefix, getBudgetDay, indexes, listByAge } from './keys.ts';
 
-/** Defines an item type: its name, schema version, schema and optional secondary index keys. */
+/** Defines an item type: its name, schema and optional secondary index keys. */
 export interface ItemSchema<T> {
   readonly type: string;
-  readonly v: number;
-  /**
-   * Entry N converts a body of version N to N + 1. Reads apply them and the next update stores the result, so an upgrade
-   * needs no table scan. A migration cannot change index keys.
-   */
-  readonly migrations: Readonly<Record<number, (body: Item['body']) => Item['body']>>;
   readonly schema: z.ZodType<T>;
   readonly list?: (value: T, key: Key) => { list: string; order: string } | undefined;
 }
-const defineSchema = <T>(
-  type: string,
-  schema: z.ZodType<T>,
-  list?: ItemSchema<T>['list'],
-  v = 1,
-  migrations: ItemSchema<T>['migrations'] = {},
-): ItemSchema<T> => ({
+const defineSchema = <T>(type: string, schema: z.ZodType<T>, list?: ItemSchema<T>['list']): ItemSchema<T> => ({
   type,
-  v,
-  migrations,
   schema,
   ...(list && { list }),
 });
@@ -125,8 +112,8 @@ const defineSchema = <T>(
 const defineMark = (type: string) => defineSchema(type, Mark, ({ at }, key) => listByAge(type, key, at));
 
 /**
- * All item types. Each needs a lifetime in `incidents/retention/lifetimes.ts`. A test pins these schemas. An incompatible
- * change needs a new `dataFormat` until the first release, and a new version with a migration after it.
+ * All item types. Each needs a lifetime in `incidents/retention/lifetimes.ts`. A change that makes a stored value invalid,
+ * or that changes its keys or its meaning, needs a migration in `migrations/`.
  */
 export const schemas = {
   incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id })),
@@ -330,32 +317,26 @@ export interface Stored<T> {
   value: T;
 }
 
-/** A stored item is damaged, or was written by a release whose format this one cannot migrate. */
+/** A stored item is damaged, or was written by a newer release. */
 export class UnreadableItemError extends MendgateError {
-  constructor({ type, v, pk, sk }: Item, reason: string) {
+  constructor({ type, pk, sk }: Item, reason: string) {
     super(
       'Internal',
-      `the stored record ${pk} ${sk} (${type} version ${v}) cannot be read: ${reason}`,
+      `the stored record ${pk} ${sk} (${type}) cannot be read: ${reason}`,
       'Run `mendgate doctor` to list the damaged records, and restore a backup.',
     );
   }
 }
 
 /**
- * Migrates a raw item to the current version, and validates it.
+ * Validates a raw item.
  *
- * @throws UnreadableItemError if the type, version or body does not match.
+ * @throws UnreadableItemError if the type, format or body does not match.
  */
 export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
-  if (item.type !== itemSchema.type || item.v > itemSchema.v || item.v < 1)
-    throw new UnreadableItemError(item, `expected ${itemSchema.type} v${itemSchema.v}`);
-  let { body } = item;
-  try {
-    for (let version = item.v; version < itemSchema.v; version++) body = itemSchema.migrations[version]?.(body) ?? body;
-  } catch (error) {
-    throw new UnreadableItemError(item, `its migration failed (${error})`);
-  }
-  const parsed = itemSchema.schema.safeParse(body);
+  if (item.type !== itemSchema.type) throw new UnreadableItemError(item, `expected ${itemSchema.type}`);
+  if (item.v > dataFormat) throw new UnreadableItemError(item, `it has the newer data format ${item.v}`);
+  const parsed = itemSchema.schema.safeParse(item.body);
   if (!parsed.success) throw new UnreadableItemError(item, formatIssues(parsed.error));
   return { key: { pk: item.pk, sk: item.sk }, rev: item.rev, value: parsed.data };
 }
@@ -364,7 +345,7 @@ export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
 export function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {
   // The JSON round trip drops undefined fields.
   const body = copyAsJson(value) as { [key: string]: Json };
-  return { ...key, type: itemSchema.type, v: itemSchema.v, rev, ...itemSchema.list?.(value, key), body };
+  return { ...key, type: itemSchema.type, v: dataFormat, rev, ...itemSchema.list?.(value, key), body };
 }
 
 /** Builds a write that fails if the item exists. */

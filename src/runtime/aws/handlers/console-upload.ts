@@ -4,21 +4,10 @@ import { DeleteObjectsCommand, ListObjectsV2Command, PutObjectCommand, type S3Cl
 import * as z from 'zod';
 import { getAwsErrorName } from '../../../adapters/aws/errors.ts';
 import { getConsoleCacheControl, getConsoleContentType } from '../../../contracts/deployment/console.ts';
+import { CustomResourceEvent, sendResponse } from './custom-resource.ts';
 
-/** The fields used from a CloudFormation custom resource request. */
-const CustomResourceEvent = z.object({
-  RequestType: z.enum(['Create', 'Update', 'Delete']),
-  ResponseURL: z.url(),
-  StackId: z.string(),
-  RequestId: z.string(),
-  LogicalResourceId: z.string(),
-  PhysicalResourceId: z.string().optional(),
-  ResourceProperties: z.object({ Bucket: z.string().min(1) }),
-});
-type CustomResourceEvent = z.infer<typeof CustomResourceEvent>;
+const UploadEvent = CustomResourceEvent.extend({ ResourceProperties: z.object({ Bucket: z.string().min(1) }) });
 
-/** CloudFormation rejects a response above 4,096 bytes. */
-const maxReasonLength = 500;
 /** A browser tab opened before an update can still request the previous assets. */
 const staleFileRetentionMs = 7 * 24 * 3600_000;
 
@@ -29,18 +18,17 @@ const staleFileRetentionMs = 7 * 24 * 3600_000;
 export const createConsoleUploadHandler =
   (client: S3Client, folder: string, now: () => number = Date.now) =>
   async (rawEvent: unknown): Promise<void> => {
-    const event = CustomResourceEvent.parse(rawEvent);
+    const event = UploadEvent.parse(rawEvent);
     const { RequestType, ResourceProperties } = event;
+    const id = `console-of-${ResourceProperties.Bucket}`;
     try {
       if (RequestType === 'Delete') await deleteObjects(client, ResourceProperties.Bucket, () => true);
       else await uploadFiles(client, ResourceProperties.Bucket, folder, now());
-      await sendResponse(event, { Status: 'SUCCESS' });
+      await sendResponse(event, id);
     } catch (error) {
       // A bucket that is already gone must not block the deletion of the stack.
-      if (RequestType === 'Delete' && getAwsErrorName(error) === 'NoSuchBucket')
-        return sendResponse(event, { Status: 'SUCCESS' });
-      const reason = error instanceof Error ? error.message : String(error);
-      await sendResponse(event, { Status: 'FAILED', Reason: reason.slice(0, maxReasonLength) });
+      if (RequestType === 'Delete' && getAwsErrorName(error) === 'NoSuchBucket') return sendResponse(event, id);
+      await sendResponse(event, id, error instanceof Error ? error.message : String(error));
     }
   };
 
@@ -102,27 +90,4 @@ async function deleteObjects(
       );
     continuationToken = page.NextContinuationToken;
   } while (continuationToken !== undefined);
-}
-
-async function sendResponse(
-  event: CustomResourceEvent,
-  result: { Status: 'SUCCESS' | 'FAILED'; Reason?: string },
-): Promise<void> {
-  const { StackId, RequestId, LogicalResourceId, ResourceProperties, ResponseURL } = event;
-  // After a creation that timed out, CloudFormation deletes the resource under an ID of its own, which must not change.
-  const deletedId = event.RequestType === 'Delete' ? event.PhysicalResourceId : undefined;
-  const response = await fetch(ResponseURL, {
-    method: 'PUT',
-    // The presigned URL was signed with an empty content type.
-    headers: { 'content-type': '' },
-    body: JSON.stringify({
-      ...result,
-      StackId,
-      RequestId,
-      LogicalResourceId,
-      PhysicalResourceId: deletedId ?? `console-of-${ResourceProperties.Bucket}`,
-    }),
-  });
-  if (!response.ok)
-    throw new Error(`CloudFormation rejected the custom resource response with status ${response.status}`);
 }

@@ -6,6 +6,7 @@ import { createDynamoAuditTrail } from '../../../adapters/store/dynamodb/audit-t
 import {
   createCheckedStore,
   initializeTable,
+  requireCurrentFormat,
   requireMarker,
   type TableAccess,
 } from '../../../adapters/store/dynamodb/table-format.ts';
@@ -22,7 +23,8 @@ export const audit = memoizePort((environment): AuditTrail => {
   return createDynamoAuditTrail({ client, table: environment('AUDIT_TABLE') });
 });
 
-const incidentsTable = memoizePort((environment): TableAccess => {
+/** The incidents table, without a check of its format. */
+export const incidentsTable = memoizePort((environment): TableAccess => {
   const table = environment('INCIDENTS_TABLE');
   const client = new DynamoDBClient(clientOptions);
   reportFailedAttempts(client, table, (error, attempt) => recordStoreFailure(telemetry, error, attempt));
@@ -31,6 +33,11 @@ const incidentsTable = memoizePort((environment): TableAccess => {
 
 /** The store, backed by the incidents table. It refuses a table that is not marked with the current data format. */
 export const store = memoizePort(
+  (environment): Store => createCheckedStore(incidentsTable(environment), requireCurrentFormat),
+);
+
+/** Like {@link store}, but it also reads a table that is being migrated, so that alerts are queued meanwhile. */
+export const intakeStore = memoizePort(
   (environment): Store => createCheckedStore(incidentsTable(environment), requireMarker),
 );
 

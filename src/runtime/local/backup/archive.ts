@@ -12,7 +12,7 @@ import { getFreeBytes } from '../../../adapters/filesystem/disk-check.ts';
 import { makeDirectory } from '../../../adapters/filesystem/layout.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Instant } from '../../../contracts/common/time.ts';
-import { assertDataFormat, dataFormat } from '../../../contracts/store/data-format.ts';
+import { assertSupportedFormat } from '../../../contracts/store/data-format.ts';
 
 /** The main database is first, so that the copy of the index has everything that it refers to. */
 export const databaseNames = ['mendgate.db', 'knowledge.db', 'demo.db'];
@@ -22,7 +22,6 @@ export const fileNames = ['encryption.key', 'demo-alerts.json', ...folderNames];
 
 const manifestName = 'manifest.json';
 const maxManifestBytes = 32 * 1024 * 1024;
-const format = `mendgate.backup/${dataFormat}`;
 
 function isBackupPath(path: string): boolean {
   const [root = '', ...rest] = path.split(/[/\\]/);
@@ -36,7 +35,7 @@ const FormatNumber = z
   .regex(/^mendgate\.backup\/\d+$/)
   .transform((text) => Number(text.split('/')[1]));
 const Manifest = z.strictObject({
-  format: z.literal(format),
+  format: FormatNumber,
   version: Version,
   createdAt: Instant,
   files: z.array(
@@ -58,17 +57,20 @@ async function hashFile(path: string): Promise<string> {
 
 /** Archives files, whose paths are relative to `directory`. */
 export async function writeArchive(
-  { directory, paths, ...origin }: { directory: string; paths: string[]; version: string; createdAt: Instant },
+  { directory, paths, ...origin }: { directory: string; paths: string[] } & Omit<Manifest, 'files'>,
   openOutput: () => Writable,
 ): Promise<Manifest> {
-  const manifest: Manifest = { format, ...origin, files: [] };
+  const manifest: Manifest = { ...origin, files: [] };
   for (const path of paths) {
     const file = join(directory, path);
     manifest.files.push({ path, bytes: statSync(file).size, sha256: await hashFile(file) });
   }
   const tar = pack();
   const addEntries = async () => {
-    tar.entry({ name: manifestName }, JSON.stringify(manifest, null, 2));
+    tar.entry(
+      { name: manifestName },
+      JSON.stringify({ ...manifest, format: `mendgate.backup/${manifest.format}` }, null, 2),
+    );
     for (const { path, bytes } of manifest.files)
       await pipeline(createReadStream(join(directory, path)), tar.entry({ name: path, size: bytes, mode: 0o600 }));
     tar.finalize();
@@ -81,8 +83,8 @@ export async function writeArchive(
  * Extracts and verifies a backup.
  *
  * @param version - The running version of Mendgate.
- * @throws MendgateError `InvalidInput` if the backup is damaged or newer, or `Unavailable` if it has another data
- * format or does not fit on the disk. File system errors are thrown unchanged.
+ * @throws MendgateError `InvalidInput` if the backup is damaged or newer, or `Unavailable` if its data format is
+ * not supported or does not fit on the disk. File system errors are thrown unchanged.
  */
 export async function extractArchive(input: Readable, directory: string, version: string): Promise<Manifest> {
   const tar = extract();
@@ -151,6 +153,6 @@ function parseManifest(input: unknown, current: string): Manifest {
       `the backup is from a newer version of Mendgate (${version}; this is ${current})`,
       `Nothing was overwritten. Restore it with version ${version} or later.`,
     );
-  assertDataFormat(found, 'the backup', 'restore another backup');
+  assertSupportedFormat(found, 'the backup', 'restore another backup');
   return Manifest.parse(input);
 }

@@ -1,13 +1,19 @@
 import { cpSync, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { loadEncryptionKey } from '../../../adapters/filesystem/data-directory.ts';
-import { getCheckedLayout, getDataLayout, mapDirectoryError } from '../../../adapters/filesystem/layout.ts';
+import {
+  getCheckedLayout,
+  getDataFormat,
+  getDataLayout,
+  mapDirectoryError,
+} from '../../../adapters/filesystem/layout.ts';
 import { syncDirectory, tempSuffix } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../../adapters/store/sqlite/database.ts';
 import { checkKnowledgeIndex } from '../../../adapters/store/sqlite/knowledge-index.ts';
 import { copyDatabases } from '../../../adapters/store/sqlite/snapshot.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { dataFormat } from '../../../contracts/store/data-format.ts';
 import { databaseNames, fileNames, type Manifest, writeArchive } from './archive.ts';
 
 /** The options of both `backup` and `restore`. */
@@ -25,13 +31,15 @@ export interface BackupOptions {
  * @throws MendgateError `Conflict` if the file exists, or `Unavailable` if the data is corrupt or the disk is full.
  */
 export async function createBackup({ data, file, version }: BackupOptions): Promise<Manifest> {
-  if (!existsSync(getCheckedLayout(data).database))
+  const format = getDataFormat(data);
+  // Data that has yet to be migrated is backed up as it is.
+  if (!existsSync((format === dataFormat ? getCheckedLayout : getDataLayout)(data).database))
     throw new MendgateError('InvalidInput', `no Mendgate data found in ${data}`, 'Specify the directory with --data.');
   if (existsSync(file)) throw new MendgateError('Conflict', `${file} already exists`, 'Choose a new file name.');
   return withStaging(file === '-' ? data : dirname(file), async (directory) => {
     const paths = await copyState(data, directory);
     // A restore relies on nothing in the backup being newer than this time.
-    const contents = { directory, paths, version, createdAt: systemClock.now() };
+    const contents = { directory, paths, format, version, createdAt: systemClock.now() };
     if (file === '-') return writeArchive(contents, () => process.stdout);
     const archive = join(directory, 'archive');
     const manifest = await writeArchive(contents, () => createWriteStream(archive, { mode: 0o600, flush: true }));

@@ -1,45 +1,44 @@
 // The data that a restore replaces is the only record of what was revoked after the backup.
+
 import { existsSync } from 'node:fs';
-import { getDataLayout } from '../../../adapters/filesystem/layout.ts';
+import { getDataFormat, getDataLayout } from '../../../adapters/filesystem/layout.ts';
+import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { type Database, openDatabaseReadOnly } from '../../../adapters/store/sqlite/database.ts';
 import { createPendingWrites } from '../../../adapters/store/sqlite/pending-writes.ts';
 import { openReserveFile } from '../../../adapters/store/sqlite/reserve-file.ts';
 import { createSqliteStore, scanItems } from '../../../adapters/store/sqlite/store.ts';
+import type { DefaultConfig } from '../../../contracts/config/settings.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { dataFormat } from '../../../contracts/store/data-format.ts';
+import { migrateItem } from '../../../core/migrations/migrate.ts';
 import type { Item, Key, Store } from '../../../core/platform/ports/storage.ts';
-import { currentVersions } from '../../../core/platform/store/compatibility.ts';
 import { keys } from '../../../core/platform/store/keys.ts';
 import { loadItem } from '../../../core/platform/store/read.ts';
 import { schemas } from '../../../core/platform/store/schemas.ts';
 
-const accessTypes = new Set(
-  (
-    [
-      'user',
-      'owners',
-      'userEmail',
-      'identity',
-      'token',
-      'ticket',
-      'slackAccount',
-      'webhook',
-      'tenants',
-      'killSwitch',
-      'strategy',
-      'autonomyDecision',
-      'setting',
-    ] as const
-  ).map((name) => schemas[name].type),
-);
+const accessTypes = (
+  [
+    'user',
+    'owners',
+    'userEmail',
+    'identity',
+    'token',
+    'ticket',
+    'slackAccount',
+    'webhook',
+    'tenants',
+    'killSwitch',
+    'strategy',
+    'autonomyDecision',
+    'setting',
+  ] as const
+).map((name) => schemas[name].type);
 
 /** Identifies an item in a map. */
 export const formatKey = ({ pk, sk }: Key): string => JSON.stringify([pk, sk]);
 
 /** Reads the records of a database that grant access or autonomy. */
-export function readAccessItems(database: Database): Item[] {
-  const others = Object.fromEntries(Object.entries(currentVersions).filter(([type]) => !accessTypes.has(type)));
-  return [...scanItems(database, others)].filter(({ type }) => accessTypes.has(type));
-}
+export const readAccessItems = (database: Database): Item[] => [...scanItems(database, accessTypes)];
 
 /**
  * Reads those records from the data directory that a backup replaces.
@@ -51,6 +50,7 @@ export async function readPresentItems(
   data: string,
   backup: Store,
   tenants: readonly string[],
+  defaults: DefaultConfig,
 ): Promise<Item[] | undefined> {
   const layout = getDataLayout(data);
   let database: Database | undefined;
@@ -62,7 +62,10 @@ export async function readPresentItems(
     for (const tenant of tenants) if (!(await continuesLog(present, backup, tenant))) return undefined;
     const items = new Map<string, Item | undefined>(readAccessItems(database).map((item) => [formatKey(item), item]));
     for (const { key, item } of pending?.listChanges() ?? []) items.set(formatKey(key), item);
-    return [...items.values()].filter((item) => item !== undefined);
+    const found = [...items.values()].filter((item) => item !== undefined);
+    const source = { format: getDataFormat(data), original: present, defaults, now: systemClock.now() };
+    if (source.format === dataFormat) return found;
+    return (await Promise.all(found.map((item) => migrateItem(item, source)))).flat();
   } catch {
     // Damage is the usual reason for a restore, so it must not prevent one.
     return undefined;

@@ -1,16 +1,23 @@
-import { createReadStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  copyFileSync,
+  createReadStream,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { lockDataDirectory } from '../../../adapters/filesystem/data-directory.ts';
 import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
-import { getDataLayout, makeDirectory } from '../../../adapters/filesystem/layout.ts';
+import { getDataLayout, makeDirectory, writeDataFormat } from '../../../adapters/filesystem/layout.ts';
 import { syncDirectory, writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
 import { createFileSecrets } from '../../../adapters/filesystem/secrets.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { type Database, openDatabase } from '../../../adapters/store/sqlite/database.ts';
-import { createSqliteExecutionStore } from '../../../adapters/store/sqlite/executions.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
-import type { Execution } from '../../../asl/index.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { interruptStartedPlans, recordRestore } from '../../../core/incidents/restore.ts';
@@ -23,6 +30,7 @@ import { parseItem, schemas } from '../../../core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../core/platform/store/settings.ts';
 import { closeRemediation } from '../../../core/steps/close-remediation.ts';
 import { defaultTenant } from '../bootstrap.ts';
+import { abortExecution, migrateDirectory } from '../migration.ts';
 import { findPackageRoot } from '../package-root.ts';
 import { databaseNames, extractArchive, fileNames, type Manifest } from './archive.ts';
 import { type BackupOptions, checkCopy, withStaging } from './create.ts';
@@ -52,6 +60,7 @@ const replacedNames = [
   ...databaseNames.flatMap((name) => [name, `${name}-wal`, `${name}-shm`]),
   ...fileNames,
   'reserve',
+  basename(getDataLayout('').migrated),
 ];
 
 /** Restores a backup into a temporary directory, and discards it. */
@@ -84,6 +93,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   }
 }
 
+const readDefaults = () => readLayerConfig(join(findPackageRoot(), 'layers', 'default-config'));
+
 async function prepare(options: RestoreOptions, staging: string): Promise<Restored> {
   const { file, version } = options;
   if (file !== '-' && (!existsSync(file) || statSync(file).isDirectory()))
@@ -94,6 +105,8 @@ async function prepare(options: RestoreOptions, staging: string): Promise<Restor
     );
   const manifest = await extractArchive(file === '-' ? process.stdin : createReadStream(file), staging, version);
   checkCopy(staging);
+  writeDataFormat(staging, manifest.format);
+  await migrateDirectory(staging, { defaults: readDefaults(), clock: systemClock });
   const database = openDatabase(getDataLayout(staging).database);
   try {
     const access = await restoreAccess(database, options, staging);
@@ -109,7 +122,7 @@ async function restoreAccess(database: Database, { data, confirmUser = [] }: Res
   const store = createSqliteStore(database);
   const tenants = await listTenants(store, defaultTenant);
   const backup = readAccessItems(database);
-  const present = await readPresentItems(data, store, tenants);
+  const present = await readPresentItems(data, store, tenants, readDefaults());
   const now = systemClock.now();
   const { items, unconfirmed } = applyRevocations({
     backup,
@@ -145,9 +158,7 @@ async function keepWebhookSecrets(data: string, staging: string, items: readonly
 async function preventRepeats(database: Database, backupAt: Instant): Promise<Restored['interrupted']> {
   // The server delivers these changes, and so the notifications, when it starts.
   const store = createSqliteStore(database, { stream: ['OUTBOX#', 'LOG#'] });
-  const defaults = join(findPackageRoot(), 'layers', 'default-config');
-  const settings = createSettingsReader(store, readLayerConfig(defaults));
-  const executions = createSqliteExecutionStore<Execution>(database);
+  const settings = createSettingsReader(store, readDefaults());
   const now = systemClock.now();
   const interrupted: Restored['interrupted'] = [];
   for (const tenant of await listTenants(store, defaultTenant)) {
@@ -156,9 +167,7 @@ async function preventRepeats(database: Database, backupAt: Instant): Promise<Re
     for await (const item of iterateIndex(store, { list: indexes.active(tenant), limit: 100 })) {
       const { incident } = parseItem(schemas.active, item).value;
       const wasStarted = await interruptStartedPlans(store, restore, incident, (input) => {
-        const row = executions.get(`remediation:${input.remediation}`);
-        if (row)
-          executions.save({ ...row, revision: row.revision + 1, status: 'aborted', phase: 'ended', endedAt: now });
+        abortExecution(database, `remediation:${input.remediation}`, now);
         return closeRemediation.run({ store, settings }, input);
       });
       if (wasStarted) interrupted.push({ tenant, incident });
@@ -169,10 +178,13 @@ async function preventRepeats(database: Database, backupAt: Instant): Promise<Re
 
 /** Swaps the files. If the process dies meanwhile, a marker keeps the server from starting on a mix of both. */
 function install(staging: string, data: string, existing: readonly string[]): Pick<Restored, 'previous'> {
-  const { restoreMarker } = getDataLayout(data);
+  const { marker, restoreMarker } = getDataLayout(data);
   writePrivateFile(restoreMarker, '');
   const previous = existing.length > 0 ? mkdtempSync(join(data, 'replaced-')) : undefined;
-  if (previous !== undefined) for (const name of existing) renameSync(join(data, name), join(previous, name));
+  if (previous !== undefined) {
+    copyFileSync(marker, getDataLayout(previous).marker);
+    for (const name of existing) renameSync(join(data, name), join(previous, name));
+  }
   for (const name of readdirSync(staging)) renameSync(join(staging, name), join(data, name));
   syncDirectory(data);
   rmSync(restoreMarker);

@@ -13,7 +13,7 @@ import {
   withholdRoles,
 } from '../../../core/platform/access/restored-access.ts';
 import type { Item } from '../../../core/platform/ports/storage.ts';
-import { findProblem } from '../../../core/platform/store/compatibility.ts';
+import { findProblem } from '../../../core/platform/store/damage.ts';
 import { keys } from '../../../core/platform/store/keys.ts';
 import { type ItemSchema, parseItem, type Stored, schemas, toItem } from '../../../core/platform/store/schemas.ts';
 import { defaultTenant, ownerUserId } from '../bootstrap.ts';

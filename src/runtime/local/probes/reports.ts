@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import {
   getCheckedLayout,
-  getDataLayout,
   initializeDataDirectory,
   makeDirectory,
   mapDirectoryError,
@@ -91,7 +90,7 @@ export function saveReport(data: string, source: ManifestSource, run: ProbeRun):
   const { report, attachments } = run;
   const path = join(getRoot(data), report.id);
   try {
-    initializeDataDirectory(data, getDataLayout(data));
+    initializeDataDirectory(data);
     const review = findIgnored(data, source, report);
     makeDirectory(path);
     for (const [name, bytes] of attachments) writePrivateFile(join(path, name), bytes);

@@ -221,7 +221,8 @@ test.for<[Situation['facts'] & object, string]>([
   [{ irreversibleActions: ['pod.delete', 'other'] }, 'refuse'],
 ])('only listed actions may be irreversible: %j', ([facts, verdict]) => {
   const plan = { facts: { ...facts, irreversible: true } };
-  expect(decideOn(automaticRule, plan).policy.verdict).toBe(verdict);
+  const policy = { irreversible_actions: ['pod.delete', 'pod.evict', 'runbook.*'] };
+  expect(decideOn(automaticRule, plan, { policy }).policy.verdict).toBe(verdict);
   expect(explain(plan, { policy: { irreversible_actions: ['job.delete'] } })).toMatch(/^Refused.*rollback/);
 });
 

@@ -4,7 +4,7 @@ import { createDynamoStore } from '../../../../../src/adapters/store/dynamodb/st
 import {
   createCheckedStore,
   initializeTable,
-  requireMarker,
+  requireCurrentFormat,
 } from '../../../../../src/adapters/store/dynamodb/table-format.ts';
 import { dataFormat, dataFormatKey } from '../../../../../src/contracts/store/data-format.ts';
 import type { Item, Write } from '../../../../../src/core/platform/ports/storage.ts';
@@ -24,13 +24,14 @@ async function createTable() {
 describe.skipIf(dynoxideSkipReason)('the data format of a table', () => {
   test.each([
     ['items but no marker', buildItem('old'), 'an earlier development version'],
-    ['an earlier marker', buildMarker(dataFormat - 1), 'an earlier development version'],
+    ['the marker of a development version', buildMarker(3), 'an earlier development version'],
+    ['the marker of an earlier release', buildMarker(6), 'is being migrated'],
     ['a newer marker', buildMarker(dataFormat + 1), 'a newer version'],
   ])('a table with %s is refused and left unchanged', async (_, item, message) => {
     const { dynamo, scan, unchecked } = await createTable();
     await unchecked.write(create(item));
     const before = await scan();
-    for (const check of [initializeTable, requireMarker]) {
+    for (const check of [initializeTable, requireCurrentFormat]) {
       const store = createCheckedStore(dynamo, check);
       await expect(store.write(create(buildItem('new')))).rejects.toThrow(message);
       await expect(store.get(item)).rejects.toThrow(message);
@@ -61,7 +62,7 @@ describe.skipIf(dynoxideSkipReason)('the data format of a table', () => {
 
   test('a store starts to work when the table is marked, and then does not read the marker again', async () => {
     const { dynamo, unchecked } = await createTable();
-    const store = createCheckedStore(dynamo, requireMarker);
+    const store = createCheckedStore(dynamo, requireCurrentFormat);
     const item = buildItem('new');
     await expect(store.write(create(item))).rejects.toThrow('is not set up yet');
     await initializeTable(dynamo);

@@ -1,0 +1,20 @@
+import type * as z from 'zod';
+import { formatIssues } from '../common/errors.ts';
+
+/** What a user does instead of setting each field that an earlier release had, by `SETTING.FIELD`. */
+const replacements: Readonly<Record<string, string>> = {
+  'autonomy.alwaysSafe': 'write an approval rule on plan.action and target.name instead',
+  'autonomy.mayWaiveDefaultBand': 'add a last approval rule with the condition true and mayBeWaived instead',
+  'history.customResources': 'delete it, because every custom resource that the reader may list is recorded',
+  'recovery.gapFactor': 'delete it, because minRequests and stabilityWindowSeconds decide how long a fix is verified',
+};
+
+/** Formats the problems of a setting's document, and names the replacement of each field that no longer exists. */
+export function formatSettingIssues(name: string, error: z.ZodError): string {
+  const advice = error.issues
+    .flatMap((issue) =>
+      issue.code === 'unrecognized_keys' ? issue.keys.map((key) => [name, ...issue.path, key].join('.')) : [],
+    )
+    .flatMap((field) => (replacements[field] ? `${field} was removed: ${replacements[field]}` : []));
+  return [formatIssues(error), ...advice].join('. ');
+}

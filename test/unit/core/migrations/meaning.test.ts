@@ -1,0 +1,137 @@
+// A converted record can be valid and still mean something else. These tests ask the code that uses each record.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { readDefaultConfig, readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
+import { mayBeIrreversible } from '../../../../src/contracts/remediation/irreversible-actions.ts';
+import { assertValidPolicy } from '../../../../src/core/approvals/policy-review/validate.ts';
+import { withActualAutonomy } from '../../../../src/core/learning/autonomy-decisions.ts';
+import { buildReplacements } from '../../../../src/core/migrations/migrate.ts';
+import type { Item } from '../../../../src/core/platform/ports/storage.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
+import { createTempDir } from '../../../support/process/run-cli.ts';
+import { action, decideOn } from '../policy/situations.ts';
+
+const layer = join(import.meta.dirname, '../../../../layers/default-config');
+const defaults = readLayerConfig(layer);
+const [tenant, now] = ['acme', '2027-01-08T12:00:00.000Z'];
+
+async function migrate(format: number, ...records: Omit<Item, 'v' | 'rev'>[]) {
+  const items = records.map((record) => ({ ...record, v: 1, rev: 1 }));
+  const [original, store] = [createSqliteStore(openDatabase(':memory:')), createSqliteStore(openDatabase(':memory:'))];
+  for (const target of [original, store]) await target.write(items.map((put) => ({ put, when: 'absent' })));
+  for (const item of items) {
+    const replacements = await buildReplacements(store, item, { format, original, defaults, now });
+    await store.write(replacements.map(({ write }) => write));
+  }
+  return { store, settings: createSettingsReader(store, defaults) };
+}
+
+const saved = (name: string, document: object, version = 1) => ({
+  ...keys.setting(tenant, name, version),
+  type: 'SETTING',
+  body: { tenant, name, version, document, sha256: 'a', by: 'ada', at: now } as Item['body'],
+});
+
+const { irreversible_actions_except: _, ...earlierPolicy } = defaults.policy;
+const format4List = [
+  ...['fix.undo', 'rds.grow-storage', 'sqs.redrive', 'job.delete', 'job.recreate', 'node.drain', 'pod.delete'],
+  ...['pod.evict', 'pvc.expand', 'pvc.set-class', 'runbook.*'],
+];
+const format6List = [...format4List, 'object.delete', 'command.run'];
+const probes = ['node.drain', 'object.delete', 'of.a-later-release'];
+
+describe('the actions that may be irreversible', () => {
+  test.each([
+    ['the default of format 4', 4, format4List, probes],
+    ['the default of format 6', 6, format6List, probes],
+    ['a shorter list of format 4', 4, format4List.filter((id) => id !== 'pod.evict'), ['node.drain']],
+    ['a list of format 6 without its two new actions', 6, format4List, ['node.drain']],
+    ['an empty list', 4, [], []],
+  ])('keep the meaning of %s', async (_, format, listed, allowed) => {
+    const { settings } = await migrate(format, saved('policy', { ...earlierPolicy, irreversible_actions: listed }));
+    const policy = (await settings.read(tenant, 'policy')).value;
+    expect(probes.filter((id) => mayBeIrreversible(policy, id))).toEqual(allowed);
+  });
+
+  test('are all of them in a file that copies an earlier default, unless it names exceptions', () => {
+    const policy = { ...earlierPolicy, irreversible_actions: format4List };
+    expect(mayBeIrreversible(policy, 'object.delete')).toBe(true);
+    expect(mayBeIrreversible({ ...policy, irreversible_actions_except: [] }, 'object.delete')).toBe(false);
+    const excepting = { ...defaults.policy, irreversible_actions_except: ['object.delete'] };
+    expect(probes.filter((id) => mayBeIrreversible(excepting, id))).toEqual(['node.drain', 'of.a-later-release']);
+  });
+});
+
+test('a renamed action stays disabled, and stays in the rules that name it', async () => {
+  const rule = { id: 'queues', band: 'REVIEW', when: "plan.action == 'sqs.restore-settings'" };
+  const { settings } = await migrate(
+    4,
+    saved('guardrails', { ...defaults.guardrails, disabledActions: ['lambda.restore-concurrency'] }),
+    saved('policy', { ...earlierPolicy, conditions: [rule], order: [rule.id] }),
+  );
+  expect((await settings.read(tenant, 'guardrails')).value.disabledActions).toEqual(['lambda.set-concurrency']);
+  expect((await settings.read(tenant, 'policy')).value.conditions[0]?.when).toBe("plan.action == 'sqs.set-attributes'");
+});
+
+test('the always-safe actions of the latest version still run without approval, and only where they did', async () => {
+  const autonomy = (alwaysSafe: object[], version: number) =>
+    saved('autonomy', { ...defaults.autonomy, mayWaiveDefaultBand: true, alwaysSafe }, version);
+  const { settings } = await migrate(
+    4,
+    autonomy([{ action }], 1),
+    autonomy(
+      [
+        { action, name: 'cart', minConfidence: 0.75 },
+        { action: 'pod.evict', namespace: 'a"b', minConfidence: 1 },
+      ],
+      2,
+    ),
+  );
+  const policy = (await settings.read(tenant, 'policy')).value;
+  assertValidPolicy(policy);
+  expect(decideOn({ policy, facts: { name: 'cart' } }).policy.verdict).toBe('allow');
+  for (const facts of [{ name: 'web' }, { confidence: 0.72 }, { severity: 'critical' as const }])
+    expect(decideOn({ policy, facts: { name: 'cart', ...facts } }).policy.verdict).toBe('needs_approval');
+  const unmatched = { policy, facts: { name: 'web', workloads: 2 } };
+  expect(decideOn(unmatched, { record: { grant: 'ada granted it' } }).policy.verdict).toBe('allow');
+});
+
+test('a grant of autonomy stays in force', async () => {
+  const counts = { attempts: 9, successes: 9, mitigations: 0, failures: 0, unknown: 0, recurrences: 0, rejections: 0 };
+  const scope = { level: 'namespace', cluster: 'prod', namespace: 'shop' };
+  const autonomy = { status: 'granted', by: 'ada', at: now, reason: 'granted by ada' };
+  const body = {
+    ...{
+      id: 's',
+      tenant,
+      dataset: 'live',
+      cause: 'pod.oom',
+      name: action,
+      scope,
+      version: 1,
+      counts: { ...counts, edits: 0 },
+      autonomy,
+    },
+    ...{ weights: { good: 9, bad: 0, at: now }, durations: [], results: [], recent: [], connections: [], fixes: [] },
+    updatedAt: now,
+  };
+  const key = keys.strategy(tenant, 's');
+  const { store } = await migrate(4, { ...key, type: 'STRATEGY', body });
+  const { value } = await requireItem(store, schemas.strategy, key, 'the strategy');
+  expect((await withActualAutonomy(store, value)).autonomy).toMatchObject({ status: 'granted', by: 'ada' });
+});
+
+test('a file with a removed field is refused with its replacement, and one without a new field gets its default', () => {
+  const folder = createTempDir();
+  const { minRequests, ...recovery } = defaults.recovery;
+  writeFileSync(join(folder, 'recovery.json'), JSON.stringify({ ...recovery, gapFactor: 2 }));
+  expect(() => readDefaultConfig(folder, layer)).toThrow(/recovery\.gapFactor was removed: .*minRequests/);
+  writeFileSync(join(folder, 'recovery.json'), JSON.stringify(recovery));
+  expect(readDefaultConfig(folder, layer).config.recovery.minRequests).toBe(minRequests);
+});
