@@ -14,7 +14,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
 import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { systemClock as clock } from '../../../src/adapters/shared/system-clock.ts';
-import { stopExecution } from '../../../src/adapters/step-functions/workflows.ts';
+import { stopExecution } from '../../../src/adapters/step-functions/stop.ts';
 import { createDynamoAuditTrail, getAuditKey } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';

@@ -4,7 +4,6 @@ import {
   SendTaskSuccessCommand,
   type SFNClient,
   StartExecutionCommand,
-  StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Workflows } from '../../core/platform/ports/workflows.ts';
@@ -71,17 +70,6 @@ export async function describeExecution(
     return await client.send(new DescribeExecutionCommand({ executionArn }));
   } catch (error) {
     throw mapAwsError(error, `execution ${executionArn}`);
-  }
-}
-
-/** Stops an execution if it is running. */
-export async function stopExecution(client: SFNClient, machineArn: string, name: string): Promise<void> {
-  const executionArn = getExecutionArn(machineArn, name);
-  try {
-    const { status } = await client.send(new DescribeExecutionCommand({ executionArn, includedData: 'METADATA_ONLY' }));
-    if (status === 'RUNNING') await client.send(new StopExecutionCommand({ executionArn }));
-  } catch (error) {
-    if (getAwsErrorName(error) !== 'ExecutionDoesNotExist') throw mapAwsError(error, `execution ${executionArn}`);
   }
 }
 

@@ -104,8 +104,7 @@ const editedScripts = fc
     [...text].toSpliced(position % text.length, deleted, inserted).join(''),
   );
 
-const sample = (scripts: fc.Arbitrary<string>, numRuns: number) =>
-  fc.sample(scripts, { numRuns, seed: 1, unbiased: true });
+const sample = (scripts: fc.Arbitrary<string>, numRuns: number) => fc.sample(fc.noBias(scripts), { numRuns, seed: 1 });
 
 test('the guard finds no syntax error in scripts that Bash accepts', async () => {
   const accepted = (await sample(validScripts, 300)).filter((script) => runBash(script, '-n').status === 0);

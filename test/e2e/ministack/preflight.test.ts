@@ -11,7 +11,6 @@ import { runApp as runCdkApp } from '../../../lib/cli/run-app.ts';
 import { DeployContext, localStackAccount, stackDescription } from '../../../lib/context.ts';
 import { createRecord, formatStandIn } from '../../../lib/option-record.ts';
 import { dataFormat } from '../../../src/contracts/store/data-format.ts';
-import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
 
@@ -119,9 +118,10 @@ const reserved = { reservedConcurrency: { api: 950 } };
 const refuse = (message: string) => ({ sonnet: fail('AccessDeniedException', message) });
 const denied = 'User: ci is not authorized to perform: bedrock:InvokeModel';
 const sender = { emailFrom: 'a@example.com' };
-const tableWith = (v: number) => ({
+const tableWith = (format: number, body = '{}') => ({
+  'DynamoDB_20120810.GetItem': { Item: { body: { S: JSON.stringify({ format }) } } },
   'DynamoDB_20120810.Scan': {
-    Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: String(v) }, body: { S: '{}' } }],
+    Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: '1' }, body: { S: body } }],
   },
 });
 const ownAlarm = resources(`${table}<member><PhysicalResourceId>mendgate-errors</PhysicalResourceId></member>`);
@@ -182,9 +182,10 @@ test.each<[string, Responses, object, RegExp]>([
     'a table of a development version',
     { ...tableWith(8), 'DynamoDB_20120810.GetItem': {} },
     {},
-    /^failed: The table incidents was written by an earlier development version.*stack of another name/,
+    /^failed: The table incidents has no record of its data format.*stack of another name/,
   ],
-  ['a damaged item', tableWith(schemas.proposal.v), {}, /^warning: 1 found: the stored record a b/],
+  ['a record that cannot be migrated', tableWith(4, '{"id":1}'), {}, /^failed: the record a b .*cannot be migrated/],
+  ['a damaged item', tableWith(dataFormat), {}, /^warning: 1 found: the stored record a b/],
   [
     'stored data in a stack that cannot be read',
     { DescribeStacks: fail('AccessDenied') },

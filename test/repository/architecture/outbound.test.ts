@@ -10,7 +10,7 @@ const exempt = {
   'src/adapters/embeddings/onnx/': 'the operator',
   'src/adapters/shared/http.ts': 'its callers, which are listed here',
   'src/adapters/queue/sns/': 'AWS: the host is derived from the Region',
-  'src/runtime/aws/handlers/console-upload.ts': 'CloudFormation',
+  'src/runtime/aws/handlers/custom-resource.ts': 'CloudFormation',
   'src/runtime/local/webhook-client.ts': 'the user of the CLI',
 };
 const opensConnection =

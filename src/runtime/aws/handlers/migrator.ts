@@ -3,7 +3,7 @@ import { SFNClient } from '@aws-sdk/client-sfn';
 import * as z from 'zod';
 import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
 import { systemClock as clock } from '../../../adapters/shared/system-clock.ts';
-import { stopExecution } from '../../../adapters/step-functions/workflows.ts';
+import { stopExecution } from '../../../adapters/step-functions/stop.ts';
 import { readTableFormat } from '../../../adapters/store/dynamodb/table-format.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { joinSentences, toSentence } from '../../../contracts/common/text.ts';

@@ -229,7 +229,7 @@ describe('sweep', () => {
     // The first row has a future schema version.
     const unreadable = { ...row.put, pk: `${tenant}#INC#01KNEWER`, v: 99, list, order: '0' };
     await server.ports.store.write([row, { put: unreadable, when: 'absent' }]);
-    await expect(sweep.run(server.ports, { tenant })).rejects.toThrow(/version 99/);
+    await expect(sweep.run(server.ports, { tenant })).rejects.toThrow(/format 99/);
     expect((await getIncident(server, incident)).status).toBe('escalated');
     expect((await server.ports.store.queryIndex({ list })).items).toMatchObject([
       { v: 99 },
