@@ -3,9 +3,10 @@ import type { Condition, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { type Quantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 
-/** Formats bytes as a Kubernetes quantity: Gi if exact, otherwise rounded to Mi or Ki. */
+/** Formats bytes as a Kubernetes quantity: Gi if exact or from 10Gi, otherwise rounded to Mi or Ki. */
 export function formatBytes(bytes: number): string {
-  if (bytes >= 2 ** 30 && bytes % 2 ** 30 === 0) return `${bytes / 2 ** 30}Gi`;
+  const gibibytes = bytes / 2 ** 30;
+  if (gibibytes >= 10 || (gibibytes >= 1 && Number.isInteger(gibibytes))) return `${Number(gibibytes.toFixed(1))}Gi`;
   if (bytes >= 2 ** 20) return `${Math.round(bytes / 2 ** 20)}Mi`;
   return `${Math.round(bytes / 2 ** 10)}Ki`;
 }

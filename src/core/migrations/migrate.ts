@@ -70,7 +70,7 @@ export async function migrateItem(item: Item, source: MigrationSource): Promise<
       if (schema === undefined) throw new Error(`this release has no records of type ${type}`);
       const converted = toItem({ type, schema: schema.schema }, { pk, sk }, item.rev, body);
       const { key, value } = parseItem(schema, converted);
-      return { ...converted, ...schema.list?.(value, key) };
+      return { ...converted, v: dataFormat, ...schema.list?.(value, key) };
     });
   } catch (error) {
     const cause = toMendgateError(error);

@@ -4,7 +4,6 @@ import { copyAsJson, type Json } from '../../../src/contracts/common/json.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import { leaveToUser } from '../../../src/contracts/remediation/step.ts';
-import { dataFormat } from '../../../src/contracts/store/data-format.ts';
 import { Project } from '../../../src/contracts/tenancy/project.ts';
 import { signBandOverride } from '../../../src/core/approvals/band-override.ts';
 import { deriveCurrentRequestId } from '../../../src/core/approvals/confirmations.ts';
@@ -279,7 +278,7 @@ export const forgeries: readonly Forgery[] = [
     async forge(attacker) {
       const statement = await attacker.buildStatement();
       const key = keys.authorization(statement.tenant, statement.incident, statement.proposal, 'plan');
-      const [{ type }, v] = [schemas.authorization, dataFormat];
+      const [{ type }, v] = [schemas.authorization, 1];
       const body = { statement: copyAsJson(statement) as Json };
       await attacker.store.write([{ put: { ...key, type, v, rev: 1, body }, when: 'absent' }]);
       await attacker.markApproved();

@@ -8,8 +8,8 @@ export interface Key {
 }
 
 /**
- * A stored item. `rev` increases with each write and is used for optimistic locking, and `v` is at most the data format
- * in which it was written. `list` and `order` are the keys of a sparse secondary index.
+ * A stored item. `rev` increases with each write and is used for optimistic locking, and `v` is 1, or the data format
+ * to which a migration has converted it. `list` and `order` are the keys of a sparse secondary index.
  */
 export interface Item extends Key {
   type: string;

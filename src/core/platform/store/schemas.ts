@@ -345,7 +345,7 @@ export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
 export function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {
   // The JSON round trip drops undefined fields.
   const body = copyAsJson(value) as { [key: string]: Json };
-  return { ...key, type: itemSchema.type, v: dataFormat, rev, ...itemSchema.list?.(value, key), body };
+  return { ...key, type: itemSchema.type, v: 1, rev, ...itemSchema.list?.(value, key), body };
 }
 
 /** Builds a write that fails if the item exists. */

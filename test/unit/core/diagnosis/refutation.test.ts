@@ -414,7 +414,7 @@ describe('the workload that used up a node is the cause', () => {
     const name = 'ip-10-0-1-11.eu-west-1.compute.internal';
     expect(await investigate({ fixtures: [], collect: { cluster, at }, alert: { ...alert, name } })).toMatchObject({
       first: 'pod.local-storage-exceeded archive',
-      shown: containing('archive was using 58.4 GiB'),
+      shown: containing('archive was using 58.4Gi'),
       affected: ['Node'],
       fixes: [],
     });
@@ -453,9 +453,9 @@ describe('the workload that used up a node is the cause', () => {
   const reclaiming = event(node('node-1'), 'EvictionThresholdMet', 'Attempting to reclaim ephemeral-storage');
 
   test.each<[string, Fixture[], string]>([
-    ['it used little', disk({ mail: ['1Mi'], video: ['200Mi'] }), '200.0 MiB'],
-    ['only its event is left', leaveEvents({ source: { host: 'node-1' } }), '50.0 GiB'],
-    ['its event names no node', [...leaveEvents({}), reclaiming], '50.0 GiB'],
+    ['it used little', disk({ mail: ['1Mi'], video: ['200Mi'] }), '200Mi'],
+    ['only its event is left', leaveEvents({ source: { host: 'node-1' } }), '50Gi'],
+    ['its event names no node', [...leaveEvents({}), reclaiming], '50Gi'],
   ])('or is named beside the node, whose drain is an option, if %s', async (_, fixtures, amount) => {
     expect(await investigate({ fixtures, alert })).toMatchObject({
       first: 'node.disk-pressure node-1',
