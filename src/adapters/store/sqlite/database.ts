@@ -170,6 +170,12 @@ function wrapDatabase(sqlite: DatabaseSync, path: string): Database {
       throw mapSqliteError(error, path);
     }
   };
+  const run = (sql: string, ...values: SQLInputValue[]): number => {
+    const write = statement(sql);
+    // The result includes the last row ID, and FTS5 uses IDs that are too large for a number.
+    write.setReadBigInts(true);
+    return Number(write.run(...values).changes);
+  };
   return {
     all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
       return withErrorMapping(() => statement(sql).all(...values) as Row[]);
@@ -177,18 +183,18 @@ function wrapDatabase(sqlite: DatabaseSync, path: string): Database {
     first<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
       return withErrorMapping(() => statement(sql).get(...values) as Row | undefined);
     },
-    run: (sql, ...values) => withErrorMapping(() => Number(statement(sql).run(...values).changes)),
+    run: (sql, ...values) => withErrorMapping(() => run(sql, ...values)),
     transaction<T>(fn: () => T): T {
       return withErrorMapping(() => {
         // Take the write lock up front. Upgrading a read transaction can fail partway through.
-        statement('BEGIN IMMEDIATE').run();
+        run('BEGIN IMMEDIATE');
         try {
           const result = fn();
-          statement('COMMIT').run();
+          run('COMMIT');
           return result;
         } catch (error) {
           // SQLite may roll back automatically after a full disk or an I/O error.
-          if (sqlite.isTransaction) statement('ROLLBACK').run();
+          if (sqlite.isTransaction) run('ROLLBACK');
           throw error;
         }
       });
