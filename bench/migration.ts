@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { readLayerConfig } from '../src/adapters/filesystem/default-config.ts';
 import { systemClock } from '../src/adapters/shared/system-clock.ts';
 import type { AuditEntry } from '../src/contracts/incidents/audit-log.ts';
 import { earlierFormats } from '../src/contracts/store/data-format.ts';
@@ -44,10 +43,7 @@ const measure = (format: number, incidents: number) =>
     copyIncident(join(data, 'mendgate.db'), fixed, incidents);
     const megabytes = Math.round(statSync(join(data, 'mendgate.db')).size / 1e6);
     const startedAt = performance.now();
-    await migrateDirectory(data, {
-      defaults: readLayerConfig(join(root, 'layers/default-config')),
-      clock: systemClock,
-    });
+    await migrateDirectory(data, { clock: systemClock });
     return { ms: performance.now() - startedAt, megabytes };
   });
 

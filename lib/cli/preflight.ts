@@ -1,5 +1,4 @@
 import { X509Certificate } from 'node:crypto';
-import { join } from 'node:path';
 import { ACMClient, GetCertificateCommand } from '@aws-sdk/client-acm';
 import { BedrockRuntimeClient, InvokeModelCommand } from '@aws-sdk/client-bedrock-runtime';
 import { CloudFormationClient, DescribeTypeCommand, GetTemplateCommand } from '@aws-sdk/client-cloudformation';
@@ -21,7 +20,6 @@ import { NodeHttpHandler } from '@smithy/node-http-handler';
 import pMap from 'p-map';
 import * as z from 'zod';
 import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
-import { readLayerConfig } from '../../src/adapters/filesystem/default-config.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
@@ -39,7 +37,6 @@ import { type CheckId, type DeployContext, getEmulatorHint, InvalidContextError 
 import { getJobConsumers } from '../events/job-consumers.ts';
 import { getModelIds } from '../model-ids.ts';
 import { hasStandIn } from '../option-record.ts';
-import { assetPaths } from '../paths.ts';
 import { parseTemplate, type Synthesized } from './assembly.ts';
 import { checkEmail } from './email/check.ts';
 import { getConfirmationCode, listChangesToConfirm } from './option-changes.ts';
@@ -215,15 +212,17 @@ async function checkStoredData(target: Target): Promise<string | undefined> {
     items.push(...Items.map(fromAttributes));
     if (++pages === maxScannedPages) break;
   }
-  const defaults = readLayerConfig(join(assetPaths.layers, 'default-config'));
-  const source = { format, defaults, now: systemClock.now(), original: openOriginal(createDynamoStore(access)) };
+  const notices: string[] = [];
+  const warn = (message: string) => void notices.push(message);
+  const source = { format, warn, now: systemClock.now(), original: openOriginal(createDynamoStore(access)) };
   const types = listMigratedTypes(format);
   const migrated = await pMap(items, (item) => (types.includes(item.type) ? migrateItem(item, source) : [item]), {
     concurrency: 16,
   }).catch(rethrowWithHint);
   const problems = listStoredProblems(migrated.flat()).map(({ message }) => message);
-  if (problems.length > 0) return `${problems.length} found: ${problems.slice(0, 5).join('. ')}.`;
-  return pages === maxScannedPages ? `Only the first ${maxScannedPages} MB of the table were checked.` : undefined;
+  if (problems.length > 0) notices.unshift(`${problems.length} found: ${problems.slice(0, 5).join('. ')}.`);
+  if (pages === maxScannedPages) notices.push(`Only the first ${maxScannedPages} MB of the table were checked.`);
+  return notices.join(' ') || undefined;
 }
 
 /** Lambda rejects a reservation that leaves less than this. */

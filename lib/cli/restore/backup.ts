@@ -1,4 +1,6 @@
 import {
+  CreateBackupCommand,
+  DeleteBackupCommand,
   DeleteTableCommand,
   DescribeBackupCommand,
   DescribeTableCommand,
@@ -8,6 +10,7 @@ import {
   RestoreTableToPointInTimeCommand,
   waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
+import pRetry from 'p-retry';
 import type { Instant } from '../../../src/contracts/common/time.ts';
 import { hashJson } from '../../../src/core/platform/store/hash.ts';
 import { ignoreError, type Target } from '../target.ts';
@@ -50,6 +53,20 @@ export async function openBackup(
   await waitUntilTableExists({ client, minDelay: 1, maxDelay: 30, maxWaitTime: maxWaitSeconds }, { TableName });
   // The present is the safe guess, because every plan for an earlier alert then needs a new decision.
   return { table: TableName, at: (at ?? new Date()).toISOString() };
+}
+
+/** Copies a table through a backup, which keeps its encryption, and returns the name of the copy. */
+export async function copyTable(target: Target, liveTable: string, TableName: string): Promise<string> {
+  const client = new DynamoDBClient(target.aws);
+  const created = await client.send(new CreateBackupCommand({ TableName, BackupName: `${getCopyPrefix(target)}copy` }));
+  const BackupArn = created.BackupDetails?.BackupArn;
+  try {
+    // A new backup cannot be restored for a short time.
+    const shouldRetry = ({ error }: { error: Error }) => error.name === 'BackupInUseException';
+    return (await pRetry(() => openBackup(target, liveTable, { backup: BackupArn }), { shouldRetry })).table;
+  } finally {
+    await client.send(new DeleteBackupCommand({ BackupArn }));
+  }
 }
 
 /** Deletes the tables that {@link openBackup} has created, including those of interrupted restores. */

@@ -38,11 +38,11 @@ import { findProblem } from '../../../src/core/platform/store/damage.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { journalPrefix } from '../../../src/runtime/aws/migration/journal.ts';
-import { closeMigration, convertTable } from '../../../src/runtime/aws/migration/table.ts';
+import { migrateTable } from '../../../src/runtime/aws/migration/table.ts';
 import { assetPaths } from '../../paths.ts';
 import { listStackSecrets } from '../lifecycle.ts';
 import { readOutput, rethrowWithHint, type Target } from '../target.ts';
-import { deleteBackupCopies, openBackup } from './backup.ts';
+import { copyTable, deleteBackupCopies, openBackup } from './backup.ts';
 import type { ArchivedEntry } from './merge.ts';
 import { inspectBackup, type RestorePlan, type RestorePorts, restoreRecords } from './records.ts';
 import { openAccounts, restoreSignIn } from './sign-in.ts';
@@ -63,8 +63,6 @@ const RestoreOptions = z
 
 type Log = (line: string) => void;
 
-const readDefaults = () => readLayerConfig(join(assetPaths.layers, 'default-config'));
-
 /**
  * Restores a deployment's data in place, as docs/guides/back-up.md describes. It can be repeated after a failure.
  * Without `confirm`, it only checks the backup.
@@ -78,22 +76,25 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   if ((options.confirm ?? stack) !== stack) throw new Error(`The stack is ${stack}, not ${options.confirm}.`);
   const liveTable = await readOutput(target, 'IncidentsTableName');
   log('Reading the backup. DynamoDB can take from minutes to hours to copy it to a temporary table.');
+  const client = DynamoDBDocumentClient.from(new DynamoDBClient(target.aws));
   const backup = await openBackup(target, liveTable, options);
+  try {
+    const format = await getTableFormat({ client, table: backup.table }, 'The backup');
+    if (format !== dataFormat) {
+      log(`Migrating a copy of the backup from data format ${format}.`);
+      // The user's own table may still be in use.
+      if (options.table !== undefined) backup.table = await copyTable(target, liveTable, options.table);
+      await migrateCopy({ client, table: backup.table }, log);
+    }
+  } catch (cause) {
+    await deleteBackupCopies(target);
+    rethrowWithHint(cause);
+  }
   const ports = await connect(target, liveTable, backup.table);
   const contents: Contents = { partitions: new Set(), users: new Map() };
-  const client = DynamoDBDocumentClient.from(new DynamoDBClient(target.aws));
   const live = { client, table: liveTable };
-  const migration = { access: { client, table: backup.table }, isOutOfTime: () => false };
-  // A table of the user's own gets its earlier data back. A copy is deleted anyway.
-  await using cleanups = new AsyncDisposableStack();
   let plan: RestorePlan;
   try {
-    if ((await getTableFormat(migration.access, 'The backup').catch(rethrowWithHint)) !== dataFormat) {
-      log('Migrating the data of an earlier version.');
-      if (options.table !== undefined) cleanups.defer(async () => void (await closeMigration(migration)));
-      const attempt = randomUUID();
-      await convertTable({ ...migration, attempt, clock, defaults: readDefaults() }).catch(rethrowWithHint);
-    }
     await assertLiveFormat(ports, live, tenant).catch(rethrowWithHint);
     await scanTable(target, backup.table, contents, log);
     const request = { primary: tenant, backupAt: backup.at, users: contents.users.values() };
@@ -133,6 +134,11 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   for (const { id, suspended } of (await loadTenants(ports.store, tenant)).items)
     if (suspended) log(`Tenant ${id} is suspended. If it should not be, an owner of ${tenant} must resume it.`);
   log('Review the changes above, then have an owner of each tenant run `mendgate kill-switch off`.');
+}
+
+/** A copy has no workflows to stop. */
+async function migrateCopy(access: TableAccess, warn: Log): Promise<void> {
+  await migrateTable({ access, attempt: randomUUID(), clock, warn, isOutOfTime: () => false }, async () => {});
 }
 
 /**
@@ -199,7 +205,7 @@ async function connect(target: Target, liveTable: string, backupTable: string): 
     clock,
     backup: createDynamoStore({ client, table: backupTable }),
     audit: createDynamoAuditTrail({ client, table: auditTable }),
-    settings: createSettingsReader(store, readDefaults()),
+    settings: createSettingsReader(store, readLayerConfig(join(assetPaths.layers, 'default-config'))),
     undeleteObjects: await openDeletedObjects(target),
     async readArchive(log) {
       const entries = new Map<number, ArchivedEntry>();

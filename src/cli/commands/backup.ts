@@ -44,6 +44,7 @@ export const restoreCommand = defineCommand({
   print(result, { data, commandPrefix }, flags) {
     if (flags.check) return printLine(`The backup of ${result.createdAt} (version ${result.version}) can be restored.`);
     printLine(`Restored the backup of ${result.createdAt} to ${data}.`);
+    for (const notice of result.notices) printLine(notice);
     if (result.previous !== undefined) printLine(`The previous data is in ${result.previous}.`);
     for (const { tenant, incident } of result.interrupted)
       printLine(

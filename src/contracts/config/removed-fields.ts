@@ -9,12 +9,16 @@ const replacements: Readonly<Record<string, string>> = {
   'recovery.gapFactor': 'delete it, because minRequests and stabilityWindowSeconds decide how long a fix is verified',
 };
 
+/** Says what replaces a field, named as `SETTING.FIELD`, if it has been removed. */
+export const describeRemovedField = (field: string): string | undefined =>
+  replacements[field] && `${field} was removed: ${replacements[field]}`;
+
 /** Formats the problems of a setting's document, and names the replacement of each field that no longer exists. */
 export function formatSettingIssues(name: string, error: z.ZodError): string {
   const advice = error.issues
     .flatMap((issue) =>
       issue.code === 'unrecognized_keys' ? issue.keys.map((key) => [name, ...issue.path, key].join('.')) : [],
     )
-    .flatMap((field) => (replacements[field] ? `${field} was removed: ${replacements[field]}` : []));
+    .flatMap((field) => describeRemovedField(field) ?? []);
   return [formatIssues(error), ...advice].join('. ');
 }

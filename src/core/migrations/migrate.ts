@@ -45,7 +45,7 @@ async function applyMigrations(record: Draft, steps: readonly Migration[], sourc
       const converted = original && (await applyMigrations(original, steps.slice(0, index), source));
       return converted?.find(hasKey(key))?.body as Body | undefined;
     };
-    const context = { read, defaults: source.defaults, now: source.now };
+    const context = { read, warn: source.warn, now: source.now };
     const next: Draft[] = [];
     for (const draft of drafts)
       next.push(...((await migration[draft.type]?.(draft as Draft<never>, context)) ?? [draft]));

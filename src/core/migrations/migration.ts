@@ -1,5 +1,4 @@
 import type { Instant } from '../../contracts/common/time.ts';
-import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { Item, Key } from '../platform/ports/storage.ts';
 
 /** A record on its way between two formats. Its index keys are derived once it has the current one. */
@@ -12,8 +11,8 @@ export interface Draft<Body = object> extends Key {
 export interface ConversionContext {
   /** Reads the body of another record as it was before this migration. A record that a migration adds is not found. */
   read<Body>(key: Key): Promise<Body | undefined>;
-  /** The deployment's default settings, which have the current format. */
-  defaults: DefaultConfig;
+  /** Tells the operator about a setting whose meaning cannot be kept. */
+  warn(message: string): void;
   now: Instant;
 }
 

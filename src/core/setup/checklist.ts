@@ -53,7 +53,7 @@ const requirements: readonly Requirement[] = [
     listConnected: ({ clusters, awsRegions }) => [...clusters, ...awsRegions.map((region) => `AWS in ${region}`)],
     consequence: 'None of your own systems is connected yet.',
     explain: ({ hasSimulatedCluster }) =>
-      hasSimulatedCluster ? ['Mendgate reads only the simulated demo cluster.'] : [],
+      hasSimulatedCluster ? ['Mendgate reads only the simulated cluster.'] : [],
     listSteps: ({ site }) => (site.mode === 'aws' ? setupSteps.aws(site) : setupSteps.cluster(site)),
   },
   {

@@ -22,7 +22,6 @@ import { createSqliteStore, scanItems } from '../../adapters/store/sqlite/store.
 import type { Execution } from '../../asl/index.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import { dataFormat } from '../../contracts/store/data-format.ts';
 import { listStoppedExecutions } from '../../core/incidents/restart.ts';
 import { buildReplacements, listMigratedTypes } from '../../core/migrations/migrate.ts';
@@ -31,7 +30,6 @@ import { parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { signAuditHead } from '../../core/steps/sign-audit-head.ts';
 
 interface MigrationOptions {
-  defaults: DefaultConfig;
   clock: Clock;
   print?(message: string): void;
 }
@@ -46,7 +44,7 @@ export async function migrateDirectory(path: string, options: MigrationOptions):
   const format = readDataFormat(path) ?? dataFormat;
   try {
     if (format !== dataFormat) {
-      options.print?.(`Migrating ${path} from data format ${format} to ${dataFormat}.`);
+      options.print?.(`Migrating the data from format ${format} to ${dataFormat}.`);
       // The earlier version may have run since another attempt.
       removeDatabase(layout.migrated);
       if (existsSync(layout.database)) await writeMigratedCopy(path, format, options);
@@ -105,7 +103,7 @@ function assertRoomForCopy(path: string, { database }: DataLayout): void {
 }
 
 async function convertCopy(layout: DataLayout, copyPath: string, format: number, options: MigrationOptions) {
-  const { defaults, clock } = options;
+  const { clock, print: warn = () => {} } = options;
   const now = clock.now();
   // What a full disk left in the reserve must stay there until the original is replaced.
   const openPending = () => createPendingWrites({ ...openReserveFile(layout.reserve), clear: () => {} });
@@ -119,7 +117,7 @@ async function convertCopy(layout: DataLayout, copyPath: string, format: number,
   copy.run('PRAGMA synchronous = OFF');
   const store = createSqliteStore(copy, { stream: ['OUTBOX#'], pending: openPending() });
   await store.write([]);
-  const source = { format, defaults, now, original: createSqliteStore(original, { pending: openPending() }) };
+  const source = { format, warn, now, original: createSqliteStore(original, { pending: openPending() }) };
   const signing = { store, clock, auditSigner: createKeyFileSigner(layout.auditKey) };
   for (const item of scanItems(copy, listMigratedTypes(format))) {
     const writes = (await buildReplacements(store, item, source)).map(({ write }) => write);

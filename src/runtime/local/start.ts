@@ -173,7 +173,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
-    await migrateDirectory(directory.path, { defaults: config, clock: systemClock, print: options.print });
+    await migrateDirectory(directory.path, { clock: systemClock, print: options.print });
     const database = withSpareSpace(directory.path, () => openDatabase(directory.databasePath));
     cleanups.push(() => database.close());
     const clock = startClock(database, options, cleanups);

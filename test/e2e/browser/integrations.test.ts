@@ -53,7 +53,7 @@ test('an owner follows the guide "Set up a team" in the console', async () => {
   expect(approvers.sort()).toEqual(['ada@example.com', 'bo@example.com', 'cy+ops@example.com', 'dee@example.com']);
 
   await openSettings(page, 'Integrations');
-  await see('Mendgate reads only the simulated demo cluster. None of your own systems is connected yet.');
+  await see('Mendgate reads only the simulated cluster. None of your own systems is connected yet.');
   await inspect('checklist');
   await click('Test demo');
   await see('reader: can read workloads');

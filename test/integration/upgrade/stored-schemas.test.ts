@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
-import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { convertRecord } from '../../../src/core/migrations/migrate.ts';
 import type { Draft } from '../../../src/core/migrations/migration.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
@@ -13,14 +12,13 @@ import { generateSamples, type JsonSchema } from '../../support/releases/samples
 
 const root = join(import.meta.dirname, '../../..');
 const current = await describeSchemas(root);
-const defaults = readLayerConfig(join(root, 'layers/default-config'));
 const ajv = new Ajv2020({ strict: false, validateFormats: false, unicodeRegExp: false });
 const samplesPerSchema = 100;
 
 const convert = (record: Draft, format: number) =>
   convertRecord(record, {
     format,
-    defaults,
+    warn: () => {},
     now: '2027-01-01T00:00:00.000Z',
     original: { get: async () => undefined },
   });

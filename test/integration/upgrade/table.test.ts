@@ -1,8 +1,6 @@
 // @module-tag slow
-import { join } from 'node:path';
 import { PutCommand, paginateScan } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { systemClock } from '../../../src/adapters/shared/system-clock.ts';
 import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
@@ -16,8 +14,6 @@ import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.
 import { listPaths, releasedFormats, unpackRelease } from '../../support/releases/releases.ts';
 import { startTestServer } from '../../support/server/http.ts';
 
-const defaults = readLayerConfig(join(import.meta.dirname, '../../../layers/default-config'));
-
 async function loadTable(format: number) {
   const release = unpackRelease(format);
   const access = await startDynoxide();
@@ -30,10 +26,13 @@ async function loadTable(format: number) {
     return found;
   }
   const stopped: string[] = [];
-  const migrate = ({ attempt = 'first', isOutOfTime = (): boolean => false } = {}) =>
-    migrateTable({ access, defaults, clock: systemClock, attempt, isOutOfTime }, async ({ machine }) => {
-      stopped.push(machine);
-    });
+  const migrate = ({ attempt = 'first', isOutOfTime = (): boolean => false, maxSeconds = 1500 } = {}) =>
+    migrateTable(
+      { access, warn: () => {}, clock: systemClock, attempt, isOutOfTime, maxSeconds },
+      async ({ machine }) => {
+        stopped.push(machine);
+      },
+    );
   /** Everything that a release reads. */
   const readContent = async () => (await scan()).map(fromAttributes).map(({ rev: _, ...item }) => item);
   /** Makes a scan take several pages, as that of a large table does. */
@@ -108,6 +107,15 @@ describe.skipIf(dynoxideSkipReason)('the migration of a table', () => {
     await expect(migrate()).rejects.toThrow(/VERIFICATION#\w+ of data format 4 cannot be migrated/);
     expect(await readContent()).toEqual(before);
     expect(stopped).toEqual([]);
+  });
+
+  test('is undone if it takes too long', async () => {
+    const { migrate, readContent, limitPages } = await loadTable(oldest);
+    limitPages();
+    const before = await readContent();
+    for (let pages = 0; pages < 2; pages++) await migrate({ isOutOfTime: () => true });
+    await expect(migrate({ maxSeconds: 0 })).rejects.toThrow('too large to migrate');
+    expect(await readContent()).toEqual(before);
   });
 
   test('that was killed is undone by the rollback of its deployment', async () => {

@@ -1,7 +1,6 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { SFNClient } from '@aws-sdk/client-sfn';
 import * as z from 'zod';
-import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
 import { systemClock as clock } from '../../../adapters/shared/system-clock.ts';
 import { stopExecution } from '../../../adapters/step-functions/stop.ts';
 import { readTableFormat } from '../../../adapters/store/dynamodb/table-format.ts';
@@ -13,10 +12,13 @@ import { type LambdaHandler, logError, parseEvent, withMiddleware } from '../mid
 import { closeMigration, migrateTable, type Progress } from '../migration/table.ts';
 import { incidentsTable } from '../ports/dynamodb.ts';
 import { clientOptions, createEnvironmentReader } from '../ports/factory.ts';
+import { logger } from '../telemetry.ts';
 import { CustomResourceEvent, sendResponse } from './custom-resource.ts';
 
 /** Leaves a third of the function's time for the page that is in progress. */
 const workSeconds = 600;
+/** CloudFormation waits for an hour, and an undo takes about as long as the changes did. */
+const maxSeconds = 25 * 60;
 const resourceId = 'data-format';
 
 /** An emulator without custom resources invokes the function itself, again and again until the result is `done`. */
@@ -35,7 +37,7 @@ export function createMigratorHandler(env = process.env): LambdaHandler<Progress
     const client = new SFNClient(clientOptions);
     const machines = { investigation: environment('INVESTIGATION_ARN'), remediation: environment('REMEDIATION_ARN') };
     return migrateTable(
-      { ...limits, attempt, clock, defaults: readLayerConfig(environment('DEFAULT_CONFIG')) },
+      { ...limits, attempt, clock, maxSeconds, warn: (message) => logger.warn(message) },
       ({ machine, name }) => stopExecution(client, machines[machine], name),
     );
   }

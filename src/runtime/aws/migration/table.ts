@@ -9,11 +9,11 @@ import { initializeTable, readTableFormat, type TableAccess } from '../../../ada
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { joinSentences, toSentence } from '../../../contracts/common/text.ts';
-import type { DefaultConfig } from '../../../contracts/config/settings.ts';
+import { Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
 import { listStoppedExecutions, type RestartRow } from '../../../core/incidents/restart.ts';
 import { buildReplacements, listMigratedTypes, type MigrationSource } from '../../../core/migrations/migrate.ts';
-import type { Item, Store } from '../../../core/platform/ports/storage.ts';
+import type { Item, Key, Store } from '../../../core/platform/ports/storage.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
 import { prefixes } from '../../../core/platform/store/keys.ts';
 import { concurrency, emptyJournal, listWritten, openOriginal, writeWithJournal } from './journal.ts';
@@ -24,6 +24,7 @@ const Marker = z.object({
     .object({
       to: z.int(),
       attempt: z.string(),
+      startedAt: Instant,
       /** The last key that has been converted. */
       after: z.object({ pk: z.string(), sk: z.string() }).optional(),
       /** Why it is being undone. */
@@ -32,12 +33,15 @@ const Marker = z.object({
     .optional(),
 });
 type Marker = z.infer<typeof Marker>;
+type MigrationState = NonNullable<Marker['migration']>;
 
 /** What the migration of a table needs. */
 export interface TableMigration {
   access: TableAccess;
-  defaults: DefaultConfig;
   clock: Clock;
+  warn(message: string): void;
+  /** After this time since the attempt began, it is undone. */
+  maxSeconds?: number;
   /** Only the same attempt continues a migration. Any other undoes it first, because the earlier release may have run since. */
   attempt: string;
   isOutOfTime(): boolean;
@@ -71,19 +75,7 @@ export async function migrateTable(
   migration: TableMigration,
   stopExecution: (execution: RestartRow['executions'][number]) => Promise<void>,
 ): Promise<Progress> {
-  const { access, attempt } = migration;
-  const store = createDynamoStore(access);
-  if ((await convertTable(migration)) === 'unfinished') return 'unfinished';
-  const marker = await openMarker(store);
-  if (marker.value.format === dataFormat) return 'done';
-  await pMap(listStoppedExecutions(await listWritten(store, prefixes.outbox)), stopExecution, { concurrency: 5 });
-  await marker.save({ format: dataFormat, migration: { to: dataFormat, attempt } });
-  return closeMigration(migration);
-}
-
-/** Converts a table's items, but leaves its format and its journal, so that `closeMigration` undoes the changes. */
-export async function convertTable(migration: TableMigration): Promise<Progress> {
-  const { access, attempt, defaults, clock, isOutOfTime } = migration;
+  const { access, attempt, clock } = migration;
   const format = await readTableFormat(access);
   if (format === undefined) return initializeTable(access).then(() => 'done');
   const store = createDynamoStore(access);
@@ -95,23 +87,43 @@ export async function convertTable(migration: TableMigration): Promise<Progress>
   }
   if (format === dataFormat) return 'done';
   const marker = await openMarker(store);
-  const progress = marker.value.migration ?? { to: dataFormat, attempt };
-  await marker.save({ format, migration: progress });
-  const source = { format, defaults, now: clock.now(), original: openOriginal(store) };
+  const state = marker.value.migration ?? { to: dataFormat, attempt, startedAt: clock.now() };
+  await marker.save({ format, migration: state });
   try {
-    for await (const { items, after } of scanTypes(access, listMigratedTypes(format), progress.after)) {
-      // Every transaction must have ended before an undo begins.
-      await pMap(items, (item) => convertItem(store, item, source), { concurrency, stopOnError: false });
-      if (after === undefined || !isOutOfTime()) continue;
-      await marker.save({ format, migration: { ...progress, after } });
-      return 'unfinished';
-    }
-    return 'done';
+    const after = await convertPages(migration, format, state);
+    if (after !== undefined)
+      return await marker.save({ format, migration: { ...state, after } }).then(() => 'unfinished');
+    await pMap(listStoppedExecutions(await listWritten(store, prefixes.outbox)), stopExecution, { concurrency: 5 });
+    await marker.save({ format: dataFormat, migration: state });
   } catch (error) {
     const { message, hint } = toMendgateError(error instanceof AggregateError ? error.errors[0] : error);
-    await marker.save({ format, migration: { ...progress, failure: joinSentences(toSentence(message), hint) } });
-    return convertTable(migration);
+    await marker.save({ format, migration: { ...state, failure: joinSentences(toSentence(message), hint) } });
   }
+  // This deletes the journal, or undoes the changes and throws.
+  return migrateTable(migration, stopExecution);
+}
+
+/** Converts the items after the saved key. If time runs out before the end, it returns the last key that it has read. */
+async function convertPages(
+  migration: TableMigration,
+  format: number,
+  state: MigrationState,
+): Promise<Key | undefined> {
+  const { access, clock, warn, isOutOfTime, maxSeconds = Number.POSITIVE_INFINITY } = migration;
+  const store = createDynamoStore(access);
+  const source = { format, warn, now: clock.now(), original: openOriginal(store) };
+  for await (const { items, after } of scanTypes(access, listMigratedTypes(format), state.after)) {
+    if (secondsBetween(state.startedAt, clock.now()) > maxSeconds)
+      throw new MendgateError(
+        'Unavailable',
+        `the table is too large to migrate in ${maxSeconds / 60} minutes`,
+        'Lower incidentRetentionDays in the earlier version, or restore the table into a new stack.',
+      );
+    // Every transaction must have ended before an undo begins.
+    await pMap(items, (item) => convertItem(store, item, source), { concurrency, stopOnError: false });
+    if (after !== undefined && isOutOfTime()) return after;
+  }
+  return undefined;
 }
 
 const maxConflicts = 10;
@@ -139,7 +151,10 @@ export async function closeMigration({ access, isOutOfTime }: Pick<TableMigratio
   const marker = await openMarker(store);
   const { format, migration } = marker.value;
   if (migration === undefined) return 'done';
-  if (!(await emptyJournal(store, migration.to === format ? 'keep' : 'undo', isOutOfTime))) return 'unfinished';
+  const isDone = migration.to === format;
+  // An invocation that is still converting can then no longer change the format.
+  if (!isDone) await marker.save({ format, migration: { failure: 'It was rolled back.', ...migration } });
+  if (!(await emptyJournal(store, isDone ? 'keep' : 'undo', isOutOfTime))) return 'unfinished';
   await marker.save({ format });
   return 'done';
 }

@@ -7,7 +7,6 @@ import { type Database, openDatabaseReadOnly } from '../../../adapters/store/sql
 import { createPendingWrites } from '../../../adapters/store/sqlite/pending-writes.ts';
 import { openReserveFile } from '../../../adapters/store/sqlite/reserve-file.ts';
 import { createSqliteStore, scanItems } from '../../../adapters/store/sqlite/store.ts';
-import type { DefaultConfig } from '../../../contracts/config/settings.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { dataFormat } from '../../../contracts/store/data-format.ts';
 import { migrateItem } from '../../../core/migrations/migrate.ts';
@@ -50,7 +49,6 @@ export async function readPresentItems(
   data: string,
   backup: Store,
   tenants: readonly string[],
-  defaults: DefaultConfig,
 ): Promise<Item[] | undefined> {
   const layout = getDataLayout(data);
   let database: Database | undefined;
@@ -63,7 +61,7 @@ export async function readPresentItems(
     const items = new Map<string, Item | undefined>(readAccessItems(database).map((item) => [formatKey(item), item]));
     for (const { key, item } of pending?.listChanges() ?? []) items.set(formatKey(key), item);
     const found = [...items.values()].filter((item) => item !== undefined);
-    const source = { format: getDataFormat(data), original: present, defaults, now: systemClock.now() };
+    const source = { format: getDataFormat(data), original: present, warn: () => {}, now: systemClock.now() };
     if (source.format === dataFormat) return found;
     return (await Promise.all(found.map((item) => migrateItem(item, source)))).flat();
   } catch {

@@ -44,6 +44,8 @@ export interface Restored extends Pick<Manifest, 'version' | 'createdAt'> {
   /** Whether the data that was replaced showed what had been revoked since the backup. */
   hasLaterRevocations: boolean;
   unconfirmed: UnconfirmedUser[];
+  /** What the migration of an earlier format has to say. */
+  notices: string[];
   /** The folder that has the data that was replaced. */
   previous?: string;
 }
@@ -93,8 +95,6 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   }
 }
 
-const readDefaults = () => readLayerConfig(join(findPackageRoot(), 'layers', 'default-config'));
-
 async function prepare(options: RestoreOptions, staging: string): Promise<Restored> {
   const { file, version } = options;
   if (file !== '-' && (!existsSync(file) || statSync(file).isDirectory()))
@@ -105,13 +105,14 @@ async function prepare(options: RestoreOptions, staging: string): Promise<Restor
     );
   const manifest = await extractArchive(file === '-' ? process.stdin : createReadStream(file), staging, version);
   checkCopy(staging);
+  const notices: string[] = [];
   writeDataFormat(staging, manifest.format);
-  await migrateDirectory(staging, { defaults: readDefaults(), clock: systemClock });
+  await migrateDirectory(staging, { clock: systemClock, print: (message) => void notices.push(message) });
   const database = openDatabase(getDataLayout(staging).database);
   try {
     const access = await restoreAccess(database, options, staging);
     const interrupted = await preventRepeats(database, manifest.createdAt);
-    return { version: manifest.version, createdAt: manifest.createdAt, interrupted, ...access };
+    return { version: manifest.version, createdAt: manifest.createdAt, interrupted, notices, ...access };
   } finally {
     database.close();
   }
@@ -122,7 +123,7 @@ async function restoreAccess(database: Database, { data, confirmUser = [] }: Res
   const store = createSqliteStore(database);
   const tenants = await listTenants(store, defaultTenant);
   const backup = readAccessItems(database);
-  const present = await readPresentItems(data, store, tenants, readDefaults());
+  const present = await readPresentItems(data, store, tenants);
   const now = systemClock.now();
   const { items, unconfirmed } = applyRevocations({
     backup,
@@ -158,7 +159,7 @@ async function keepWebhookSecrets(data: string, staging: string, items: readonly
 async function preventRepeats(database: Database, backupAt: Instant): Promise<Restored['interrupted']> {
   // The server delivers these changes, and so the notifications, when it starts.
   const store = createSqliteStore(database, { stream: ['OUTBOX#', 'LOG#'] });
-  const settings = createSettingsReader(store, readDefaults());
+  const settings = createSettingsReader(store, readLayerConfig(join(findPackageRoot(), 'layers', 'default-config')));
   const now = systemClock.now();
   const interrupted: Restored['interrupted'] = [];
   for (const tenant of await listTenants(store, defaultTenant)) {

@@ -10,19 +10,23 @@ import {
   DeleteItemCommand,
   DynamoDBClient,
   ListTablesCommand,
-  PutItemCommand,
   paginateScan,
+  RestoreTableFromBackupCommand,
+  waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
 import { DeleteObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterAll, beforeAll, expect, inject, onTestFinished, test, vi } from 'vitest';
 import { restoreStack } from '../../../../lib/cli/restore/run.ts';
 import { openAccounts } from '../../../../lib/cli/restore/sign-in.ts';
 import { openTarget, type Target } from '../../../../lib/cli/target.ts';
+import { createDynamoStore } from '../../../../src/adapters/store/dynamodb/store.ts';
 import { createS3ObjectStore } from '../../../../src/adapters/store/s3/object-store.ts';
 import type { DocumentList } from '../../../../src/contracts/api/knowledge.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts';
+import { dataFormatKey } from '../../../../src/contracts/store/data-format.ts';
 import { verifyAuditLog } from '../../../../src/core/platform/store/audit-chain.ts';
 import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
 import { queryAll } from '../../../../src/core/platform/store/read.ts';
@@ -168,14 +172,29 @@ test('brings back an emptied table, its secrets, evidence and documents', { time
   expect(log[logBefore.length]).toMatchObject({ event: 'backup_restored' });
 });
 
-test('checks a time without changing anything, and refuses records of a newer release', async () => {
+test('checks a time without changing anything', async () => {
   expect(await restore({ time: new Date().toISOString() })).toContain('can be restored');
-  const Key = { pk: { S: `${tenant}#USER#future` }, sk: { S: 'USER' } };
-  const Item = { ...Key, type: { S: 'USER' }, v: { N: '99' }, rev: { N: '1' }, body: { S: '{}' } };
-  await dynamodb.send(new PutItemCommand({ TableName, Item }));
-  const backup = await createBackup();
-  await dynamodb.send(new DeleteItemCommand({ TableName, Key }));
-  await expect(restore({ backup, confirm: 'mendgate' })).rejects.toThrow('written by a newer Mendgate');
+  expect(await send('GET', 'kill-switch')).toMatchObject({ stopped: false });
+});
+
+test('migrates a copy of a table of an earlier format, and refuses one of a newer release', async () => {
+  const table = `saved-${Date.now()}`;
+  await dynamodb.send(new RestoreTableFromBackupCommand({ TargetTableName: table, BackupArn: await createBackup() }));
+  await waitUntilTableExists({ client: dynamodb, minDelay: 1, maxWaitTime: 60 }, { TableName: table });
+  const store = createDynamoStore({
+    client: DynamoDBDocumentClient.from(new DynamoDBClient(deployment.config)),
+    table,
+  });
+  const mark = (format: number, rev: number) =>
+    store.write([{ put: { ...dataFormatKey, type: 'FORMAT', v: 1, rev: rev + 1, body: { format } }, when: rev }]);
+
+  await mark(6, 1);
+  const before = await scan(table);
+  expect(await restore({ table })).toMatch(/from data format 6.*can be restored/s);
+  expect(await scan(table)).toEqual(before);
+
+  await mark(99, 2);
+  await expect(restore({ table, confirm: 'mendgate' })).rejects.toThrow('newer');
   expect(await send('GET', 'kill-switch')).toMatchObject({ stopped: false });
   expect((await dynamodb.send(new ListTablesCommand({}))).TableNames?.join()).not.toContain('.restore.');
 });

@@ -64,6 +64,14 @@ const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
   'workflow-failure': ['sqs:SendMessage UndeliveredEvents'],
   'cluster-reader': ['sqs:SendMessage UndeliveredEvents'],
   'change-recorder': ['lambda:InvokeFunction ChangeRecorder', 'sqs:SendMessage UndeliveredEvents'],
+  migrator: [
+    ...['GetItem', 'Query', 'Scan', 'PutItem', 'DeleteItem', 'ConditionCheckItem'].map(
+      (action) => `dynamodb:${action} IncidentsTable`,
+    ),
+    'states:StopExecution InvestigationMachine executions',
+    'states:StopExecution RemediationMachine executions',
+    'lambda:InvokeFunction Migrator',
+  ],
   sweeper: ['sqs:SendMessage UndeliveredEvents', 's3:DeleteObject ObjectsBucket sha256/'],
 };
 
@@ -157,6 +165,7 @@ function getResourceName(resource: unknown): string {
     [/:function:mendgate-connection-tester$/, 'ConnectionTester'],
     [/:function:mendgate-cluster-reader$/, 'ClusterReader'],
     [/:function:mendgate-change-recorder$/, 'ChangeRecorder'],
+    [/:function:mendgate-migrator$/, 'Migrator'],
     [/^\*$/, 'Alarms'],
     [/:function:mendgate-renderer$/, 'Renderer'],
     [/:ses:.*:identity\/\*$/, 'EmailIdentity'],

@@ -43,8 +43,18 @@ const secretReaders = (name: string) => allowedFunctions('secretsmanager:GetSecr
 
 describe('table', () => {
   const tableArn = () => getArn('AWS::DynamoDB::Table', 'IncidentsTable');
+  /** Leaves out `migrator`, which may change any record, and which the next test keeps out of reach. */
   const allowedOnKey = (action: string, { pk }: Key) =>
-    allowedFunctions(`dynamodb:${action}`, tableArn(), { 'dynamodb:LeadingKeys': pk });
+    allowedFunctions(`dynamodb:${action}`, tableArn(), { 'dynamodb:LeadingKeys': pk }).filter(
+      (id) => id !== 'migrator',
+    );
+
+  test('no other function can invoke the migrator, which cannot sign, read a secret or start a workflow', () => {
+    const arn = 'arn:{AWS::Partition}:lambda:{AWS::Region}:{AWS::AccountId}:function:mendgate-migrator';
+    expect(allowedFunctions('lambda:InvokeFunction', arn)).toEqual(['migrator']);
+    const actions = roleStatements('migrator').flatMap(({ Action }) => toArray(Action));
+    expect(actions.filter((action) => /^(kms:Sign|secretsmanager:|sts:|states:S(tart|end))/.test(action))).toEqual([]);
+  });
 
   test.each(['webhook-receiver', 'public-api'] as const)('%s has read-only access', (id) => {
     const actions = roleStatements(id)
@@ -79,6 +89,7 @@ describe('table', () => {
             'connection-tester',
             'renderer',
             'change-recorder',
+            'migrator',
           ].includes(id),
       ),
     );

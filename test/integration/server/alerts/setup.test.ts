@@ -46,7 +46,7 @@ test('the demo cluster, an unused built-in webhook, and the alerts of the demo o
 });
 
 test.for<[{ id: string }[], string]>([
-  [[{ id: 'demo' }], 'Mendgate reads only the simulated demo cluster. None of your own systems is connected yet.'],
+  [[{ id: 'demo' }], 'Mendgate reads only the simulated cluster. None of your own systems is connected yet.'],
   [[], 'None of your own systems is connected yet.'],
   [[{ id: 'demo' }, { id: 'prod' }], 'prod'],
 ])('with the clusters %j, the checklist says what Mendgate reads', async ([clusters, message]) => {

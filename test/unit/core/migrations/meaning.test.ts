@@ -6,7 +6,6 @@ import { readDefaultConfig, readLayerConfig } from '../../../../src/adapters/fil
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import { mayBeIrreversible } from '../../../../src/contracts/remediation/irreversible-actions.ts';
-import { assertValidPolicy } from '../../../../src/core/approvals/policy-review/validate.ts';
 import { withActualAutonomy } from '../../../../src/core/learning/autonomy-decisions.ts';
 import { buildReplacements } from '../../../../src/core/migrations/migrate.ts';
 import type { Item } from '../../../../src/core/platform/ports/storage.ts';
@@ -15,7 +14,7 @@ import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
 import { createTempDir } from '../../../support/process/run-cli.ts';
-import { action, decideOn } from '../policy/situations.ts';
+import { action } from '../policy/situations.ts';
 
 const layer = join(import.meta.dirname, '../../../../layers/default-config');
 const defaults = readLayerConfig(layer);
@@ -25,11 +24,17 @@ async function migrate(format: number, ...records: Omit<Item, 'v' | 'rev'>[]) {
   const items = records.map((record) => ({ ...record, v: 1, rev: 1 }));
   const [original, store] = [createSqliteStore(openDatabase(':memory:')), createSqliteStore(openDatabase(':memory:'))];
   for (const target of [original, store]) await target.write(items.map((put) => ({ put, when: 'absent' })));
+  const warnings: string[] = [];
   for (const item of items) {
-    const replacements = await buildReplacements(store, item, { format, original, defaults, now });
+    const replacements = await buildReplacements(store, item, {
+      format,
+      original,
+      warn: (text) => warnings.push(text),
+      now,
+    });
     await store.write(replacements.map(({ write }) => write));
   }
-  return { store, settings: createSettingsReader(store, defaults) };
+  return { store, warnings, settings: createSettingsReader(store, defaults) };
 }
 
 const saved = (name: string, document: object, version = 1) => ({
@@ -79,27 +84,13 @@ test('a renamed action stays disabled, and stays in the rules that name it', asy
   expect((await settings.read(tenant, 'policy')).value.conditions[0]?.when).toBe("plan.action == 'sqs.set-attributes'");
 });
 
-test('the always-safe actions of the latest version still run without approval, and only where they did', async () => {
+test('the operator is told of the waivers in the latest version, which no longer approve anything', async () => {
   const autonomy = (alwaysSafe: object[], version: number) =>
-    saved('autonomy', { ...defaults.autonomy, mayWaiveDefaultBand: true, alwaysSafe }, version);
-  const { settings } = await migrate(
-    4,
-    autonomy([{ action }], 1),
-    autonomy(
-      [
-        { action, name: 'cart', minConfidence: 0.75 },
-        { action: 'pod.evict', namespace: 'a"b', minConfidence: 1 },
-      ],
-      2,
-    ),
-  );
-  const policy = (await settings.read(tenant, 'policy')).value;
-  assertValidPolicy(policy);
-  expect(decideOn({ policy, facts: { name: 'cart' } }).policy.verdict).toBe('allow');
-  for (const facts of [{ name: 'web' }, { confidence: 0.72 }, { severity: 'critical' as const }])
-    expect(decideOn({ policy, facts: { name: 'cart', ...facts } }).policy.verdict).toBe('needs_approval');
-  const unmatched = { policy, facts: { name: 'web', workloads: 2 } };
-  expect(decideOn(unmatched, { record: { grant: 'ada granted it' } }).policy.verdict).toBe('allow');
+    saved('autonomy', { ...defaults.autonomy, mayWaiveDefaultBand: false, alwaysSafe }, version);
+  const { settings, warnings } = await migrate(4, autonomy([{ action: 'pod.evict' }], 1), autonomy([{ action }], 2));
+  expect((await settings.read(tenant, 'autonomy')).value).toEqual(defaults.autonomy);
+  expect((await settings.read(tenant, 'policy')).stamp.version).toBe(0);
+  expect(warnings).toEqual([expect.stringMatching(`alwaysSafe was removed: write an approval rule.*${action}`)]);
 });
 
 test('a grant of autonomy stays in force', async () => {

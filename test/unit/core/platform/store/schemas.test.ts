@@ -233,8 +233,8 @@ describe('stored items', () => {
     const item = 'put' in write ? write.put : undefined;
     if (item === undefined) throw new Error('expected a put');
     expect(parseItem(schemas.killSwitch, item).value).toEqual(killSwitch);
-    expect(() => parseItem(schemas.correlationKey, item)).toThrow(/KILLSWITCH version 1.*expected CORRELATION v1/);
-    expect(() => parseItem(schemas.killSwitch, { ...item, v: 3 })).toThrow(/version 3.*expected KILLSWITCH v1/);
+    expect(() => parseItem(schemas.correlationKey, item)).toThrow(/KILLSWITCH.*expected CORRELATION/);
+    expect(() => parseItem(schemas.killSwitch, { ...item, v: 99 })).toThrow(/newer data format 99/);
     expect(() => parseItem(schemas.killSwitch, { ...item, body: { ...item.body, until: 'noon' } })).toThrow();
     expect(() => parseItem(schemas.killSwitch, { ...item, body: { tenant: 'default' } })).toThrow();
   });
