@@ -6,13 +6,19 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import ipaddr from 'ipaddr.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { probeUserAgent, type RequestAddress, type RequestResult } from '../../contracts/probes/own-requests.ts';
+import {
+  probeUserAgent,
+  type RequestAddress,
+  type RequestResult,
+  requestTimeoutMs,
+} from '../../contracts/probes/own-requests.ts';
 import { buildSocketOptions, systemResolver, toEndpoint } from '../shared/outbound.ts';
 
-const timeoutMs = 5000;
 const maxBodyBytes = 1024 * 1024;
-/** Requests follow each other, so that they do not queue at the service. One that hangs holds up the next for this long. */
-const staggerMs = 200;
+/** An event stream never ends. */
+const maxBodyMs = 1000;
+/** No further request begins after this time. It is less than the timeout, because a request that was given up may still run. */
+const maxBatchMs = 3000;
 /** These errors show a lack on this machine. */
 const localErrors: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'EADDRNOTAVAIL']);
 
@@ -21,13 +27,10 @@ export async function sendRequests(address: RequestAddress, count: number): Prom
   const resolved = await resolveHost(address);
   const endpoint = { ...toEndpoint(address.url), mustBeRemote: address.source === 'alert' };
   const socket = buildSocketOptions(endpoint, async () => resolved);
-  const requests: Promise<RequestResult>[] = [];
-  while (requests.length < count) {
-    const request = send(address, socket);
-    requests.push(request);
-    await Promise.race([request.catch(() => undefined), wait(staggerMs)]);
-  }
-  return Promise.all(requests);
+  const results: RequestResult[] = [];
+  const deadline = performance.now() + maxBatchMs;
+  while (results.length < count && performance.now() < deadline) results.push(await send(address, socket));
+  return results;
 }
 
 /** The name is resolved once and ahead of the requests, so that a slow or failing DNS does not count against the service. */
@@ -37,7 +40,7 @@ async function resolveHost({ url, source }: RequestAddress) {
   if (source === 'alert' && process.env.MENDGATE_ADDRESS_CHECKS === 'off')
     throw new MendgateError('Forbidden', 'address checks are turned off', 'Unset MENDGATE_ADDRESS_CHECKS.');
   const lookup = isIP(host) ? Promise.resolve([{ address: host, family: isIP(host) }]) : systemResolver(host);
-  const resolved = await Promise.race([lookup.catch(() => []), wait(timeoutMs, [], { ref: false })]);
+  const resolved = await Promise.race([lookup.catch(() => []), wait(requestTimeoutMs, [], { ref: false })]);
   if (resolved.length === 0)
     throw new MendgateError('Unavailable', `Mendgate cannot resolve ${host}`, "Check the name and Mendgate's DNS.");
   if (source === 'alert' && resolved.some(({ address }) => isOwnAddress(address)))
@@ -52,6 +55,7 @@ function isOwnAddress(address: string): boolean {
   );
 }
 
+/** Resolves when the connection has closed. The duration is that until the status arrived. */
 function send(
   { url, insecure }: RequestAddress,
   socket: ReturnType<typeof buildSocketOptions>,
@@ -59,34 +63,35 @@ function send(
   const { protocol, pathname, search } = new URL(url);
   const startedAt = performance.now();
   return new Promise((resolve, reject) => {
-    const end = (status: number) => resolve([status, Math.round(performance.now() - startedAt)]);
+    const measure = (status: number): RequestResult => [status, Math.round(performance.now() - startedAt)];
+    let answer: RequestResult | undefined;
     (protocol === 'https:' ? requestHttps : requestHttp)({
       ...socket,
       path: pathname + search,
       headers: { 'user-agent': probeUserAgent, accept: '*/*' },
       agent: false,
       rejectUnauthorized: !insecure,
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.timeout(requestTimeoutMs),
     })
       .on('response', (response) => {
-        end(response.statusCode ?? 0);
-        // The body is discarded, but read until the timeout, because a server logs a closed connection as an error.
+        answer = measure(response.statusCode ?? 0);
+        // The body is discarded, but read, because a server logs a closed connection as an error.
         discard(response);
       })
       .on('error', (error: NodeJS.ErrnoException) => {
         if (error instanceof MendgateError) reject(error);
         else if (localErrors.has(error.code))
           reject(new MendgateError('Unavailable', error.message, 'Check the limits of the host.'));
-        else end(0);
       })
-      .on('close', () => end(0))
+      .on('close', () => resolve(answer ?? measure(0)))
       .end();
   });
 }
 
 function discard(response: IncomingMessage): void {
   let bytes = 0;
-  response.on('error', () => undefined);
+  const timer = setTimeout(() => response.destroy(), maxBodyMs);
+  response.on('close', () => clearTimeout(timer)).on('error', () => undefined);
   response.on('data', ({ length }: Buffer) => {
     bytes += length;
     if (bytes > maxBodyBytes) response.destroy();

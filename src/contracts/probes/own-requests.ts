@@ -37,7 +37,15 @@ export const RequestBatch = z.strictObject({
 export type RequestBatch = z.infer<typeof RequestBatch>;
 
 /** The recent requests to one target, oldest first. All plans and incidents share them. */
-export const SentRequests = z.strictObject({ sentAt: Instant, batches: z.array(RequestBatch) });
+export const SentRequests = z.strictObject({
+  sentAt: Instant,
+  batches: z.array(RequestBatch),
+  /** In the record of a host: until when requests to it are in progress, or have to wait after the last ones. */
+  pausedUntil: Instant.optional(),
+});
+
+/** A request that has no answer after this long is given up. */
+export const requestTimeoutMs = 5000;
 export type SentRequests = z.infer<typeof SentRequests>;
 
 /** A message on the probe queue that asks for the requests of a waiting plan. It is dropped after `until`. */

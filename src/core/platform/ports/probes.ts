@@ -18,8 +18,8 @@ export interface Prober {
   readSecret(name: string): Promise<string>;
   request(probe: ProbeOf<'http'>, timeoutSeconds: number): Promise<HttpObservation>;
   /**
-   * Sends GETs without credentials, follows no redirect, and takes at most a few seconds. A request that gets no answer
-   * is a result, and not an error.
+   * Sends GETs without credentials, one at a time, and follows no redirect. It sends fewer than `count` if they take more
+   * than a few seconds. A request that gets no answer is a result, and not an error.
    */
   sendRequests(address: RequestAddress, count: number): Promise<RequestResult[]>;
   connect(probe: ProbeOf<'tcp'>, timeoutSeconds: number): Promise<void>;

@@ -12,6 +12,7 @@ import { maxBatchSeconds } from './send.ts';
 /** A plan that waits for longer has only the batch that is sent just before it runs. */
 const maxWaitSeconds = 3600;
 const sweepSeconds = 60;
+const staggerSeconds = 4;
 
 /**
  * Queues the batches until the next sweep. Delayed jobs add nothing to the history of a workflow, and no function has
@@ -29,9 +30,11 @@ export async function queueOwnRequests(
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     const address = stored?.value.status === 'waiting' ? stored.value.plan.address : undefined;
     if (address === undefined || queued.has(address.url) || (await isSuspended(store, tenant))) return;
+    // Addresses can share a host, which takes one batch at a time.
+    const offset = (queued.size * staggerSeconds) % maxBatchSeconds;
     queued.add(address.url);
     const job: RequestJob = { tenant, address, until: addSeconds(now, sweepSeconds) };
-    for (let delaySeconds = 0; delaySeconds < sweepSeconds; delaySeconds += maxBatchSeconds)
+    for (let delaySeconds = offset; delaySeconds < sweepSeconds; delaySeconds += maxBatchSeconds)
       await probeJobs.send(JSON.stringify(job), { delaySeconds });
   });
 }

@@ -24,12 +24,23 @@ test('a connection that is reset is a failure, and a body that never ends is not
   expect(await send(await serve((_request, response) => response.write('data')))).toEqual([200]);
 });
 
-test('a request that hangs does not hold up the next', async () => {
-  const waiting: (() => void)[] = [];
+test('a request begins only when the body of the one before has ended', async () => {
+  let [open, most] = [0, 0];
   const url = await serve((_request, response) => {
-    if (waiting.push(() => response.end()) === 2) for (const end of waiting) end();
+    most = Math.max(most, ++open);
+    response.write('start', () => {
+      open--;
+      response.end();
+    });
   });
-  expect(await send(url, 'probe', 2)).toEqual([200, 200]);
+  expect(await send(url, 'probe', 15)).toHaveLength(15);
+  expect(most).toBe(1);
+});
+
+test('no request follows one that hangs', { tags: ['slow'] }, async () => {
+  let received = 0;
+  expect(await send(await serve(() => received++), 'probe', 15)).toEqual([0]);
+  expect(received).toBe(1);
 });
 
 const ownHosts = Object.values(networkInterfaces())

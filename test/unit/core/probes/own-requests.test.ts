@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Probe } from '../../../../src/contracts/probes/manifest.ts';
-import type { RequestAddress } from '../../../../src/contracts/probes/own-requests.ts';
+import type { RequestAddress, RequestResult } from '../../../../src/contracts/probes/own-requests.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -72,17 +72,46 @@ describe('the address of a plan', () => {
 });
 
 describe('the limit of a target', () => {
-  function createSender() {
+  function createSender(answer = async (_count: number): Promise<RequestResult[]> => [[200, 1]]) {
     const counts: number[] = [];
-    const ports = {
-      store: createModelStore(),
-      settings: { read: async () => ({ value: {} }) },
-      prober: { sendRequests: async (_address: RequestAddress, count: number) => [[200, counts.push(count)]] },
-    } as unknown as Ports;
-    const send = (seconds: number, address: RequestAddress = { url, source: 'probe' }) =>
-      sendDueRequests(ports, tenant, address, addSeconds(at, seconds));
+    const store = createModelStore();
+    const sendRequests = (_address: RequestAddress, count: number) => answer(counts.push(count) && count);
+    function send(seconds: number, address: RequestAddress = { url, source: 'probe' }) {
+      const now = addSeconds(at, seconds);
+      const settings = { read: async () => ({ value: {} }) };
+      const ports = { store, settings, prober: { sendRequests }, clock: { now: () => now } } as unknown as Ports;
+      return sendDueRequests(ports, tenant, address, now);
+    }
     return { counts, send };
   }
+
+  test('nothing is sent to any path of a host while a request to it is open, unless its process has ended', async () => {
+    const [started, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<RequestResult[]>()];
+    const { counts, send } = createSender(async () => {
+      started.resolve();
+      return counts.length === 1 ? answered.promise : [[200, 1]];
+    });
+    const first = send(0);
+    await started.promise;
+    await send(2);
+    await send(3, { url: `${url}/other`, source: 'manifest' });
+    await send(4, { url, source: 'alert' });
+    expect(counts).toHaveLength(1);
+    await send(5, { url: 'https://other.example.com/', source: 'probe' });
+    await send(31);
+    expect(counts).toHaveLength(3);
+    answered.resolve([[200, 1]]);
+    await first;
+  });
+
+  test.each<[string, RequestResult, number]>([
+    ['answers in three seconds', [200, 3000], 20],
+    ['never answers', [0, 5000], 6],
+  ])('a service that %s gets few requests', async (_, result, inFiveMinutes) => {
+    const { counts, send } = createSender(async () => [result]);
+    for (let seconds = 0; seconds < 300; seconds++) await send(seconds);
+    expect(counts).toHaveLength(inFiveMinutes);
+  });
 
   test('callers share one request a second, and do not make up for a long pause', async () => {
     const { counts, send } = createSender();

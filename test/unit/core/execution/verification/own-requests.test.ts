@@ -17,7 +17,10 @@ async function start(before: Reply, source: RequestAddress['source'], state: Par
   function toRequestMoment(seconds: number, reply: Reply) {
     async function sendRequests(_address: RequestAddress, count: number): Promise<RequestResult[]> {
       if (reply === 'dns') throw new MendgateError('Unavailable', 'Mendgate cannot resolve it', 'Check the DNS.');
-      return typeof reply === 'function' ? reply(count) : Array(count).fill(reply);
+      // The adapter begins no request after three seconds.
+      return typeof reply === 'function'
+        ? reply(count)
+        : Array(Math.min(count, Math.ceil(3000 / reply[1]))).fill(reply);
     }
     return { ...toMoment(shop(state), seconds), prober: { sendRequests } };
   }
