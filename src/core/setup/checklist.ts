@@ -52,8 +52,7 @@ const requirements: readonly Requirement[] = [
     isRequired: true,
     listConnected: ({ clusters, awsRegions }) => [...clusters, ...awsRegions.map((region) => `AWS in ${region}`)],
     consequence: 'None of your own systems is connected yet.',
-    explain: ({ hasSimulatedCluster }) =>
-      hasSimulatedCluster ? ['Mendgate reads only the simulated cluster.'] : [],
+    explain: ({ hasSimulatedCluster }) => (hasSimulatedCluster ? ['Mendgate reads only the simulated cluster.'] : []),
     listSteps: ({ site }) => (site.mode === 'aws' ? setupSteps.aws(site) : setupSteps.cluster(site)),
   },
   {

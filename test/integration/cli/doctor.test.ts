@@ -64,12 +64,12 @@ test('finds the problems that keep a server from starting or working', async () 
   });
 });
 
-test('reports data of an earlier format once, and says how to continue', async () => {
+test('reports data that is too old to migrate once, and says how to continue', async () => {
   const data = createTempDir();
   writeFile('mendgate.json', '{"format":"mendgate.data/1"}', data);
   const { stdout } = await mendgate('--data', data, 'doctor', '--port', '0');
   expect(stdout.match(/earlier development version/g)).toHaveLength(1);
-  expect(stdout).toContain('Fix: Use the version that wrote it');
+  expect(stdout).toContain('Fix: Nothing was changed. Use the version that wrote it');
 });
 
 test('does not call a server with nothing connected healthy, and shows how to connect each part', async () => {
