@@ -74,5 +74,12 @@ export function addTriggers(
     retries: 2,
     maxAge: Duration.minutes(30),
   });
+  // An invocation must not start after CloudFormation has stopped waiting for it.
+  addFailureDestination(new Construct(scope, 'MigrationRequests'), {
+    handler: functions.get('migrator'),
+    deadLetterQueue: undeliveredEvents,
+    retries: 2,
+    maxAge: Duration.minutes(20),
+  });
   return { alarmRule };
 }

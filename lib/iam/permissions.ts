@@ -83,6 +83,7 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
     { actions: ['states:StopExecution'], resource: 'InvestigationMachine', scope: { executions: true } },
     { actions: ['states:StopExecution'], resource: 'RemediationMachine', scope: { executions: true } },
     { actions: ['lambda:InvokeFunction'], resource: 'Migrator' },
+    { actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' },
   ],
 };
 

@@ -71,6 +71,7 @@ const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
     'states:StopExecution InvestigationMachine executions',
     'states:StopExecution RemediationMachine executions',
     'lambda:InvokeFunction Migrator',
+    'sqs:SendMessage UndeliveredEvents',
   ],
   sweeper: ['sqs:SendMessage UndeliveredEvents', 's3:DeleteObject ObjectsBucket sha256/'],
 };
