@@ -119,14 +119,17 @@ async function convertCopy(layout: DataLayout, copyPath: string, format: number,
   await store.write([]);
   const source = { format, warn, now, original: createSqliteStore(original, { pending: openPending() }) };
   const signing = { store, clock, auditSigner: createKeyFileSigner(layout.auditKey) };
+  const stopped: string[] = [];
   for (const item of scanItems(copy, listMigratedTypes(format))) {
     const writes = (await buildReplacements(store, item, source)).map(({ write }) => write);
     if (writes.length === 0) continue;
     if (!(await store.write(writes)).ok) throw new Error(`the record ${item.pk} ${item.sk} changed in the copy`);
     if (item.type === schemas.logHead.type) await signAuditHead.run(signing, parseItem(schemas.logHead, item).value);
     const added = writes.flatMap((write) => ('put' in write ? write.put : []));
-    for (const { machine, name } of listStoppedExecutions(added)) abortExecution(copy, `${machine}:${name}`, now);
+    stopped.push(...listStoppedExecutions(added).map(({ machine, name }) => `${machine}:${name}`));
   }
+  // These come last, because saving an execution makes later writes wait for the disk again.
+  for (const id of stopped) abortExecution(copy, id, now);
 }
 
 /** Ends a workflow execution in the database of a server that is not running. */
