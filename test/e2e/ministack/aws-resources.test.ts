@@ -1,7 +1,6 @@
 // The emulator has no SQS redrive and no node group updates. test/integration/server/alerts/aws-alarms.test.ts covers those.
 import { APIGateway } from '@aws-sdk/client-api-gateway';
 import { ApiGatewayV2 } from '@aws-sdk/client-apigatewayv2';
-import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { CloudControl } from '@aws-sdk/client-cloudcontrol';
 import { CloudWatch } from '@aws-sdk/client-cloudwatch';
 import { CloudWatchLogs } from '@aws-sdk/client-cloudwatch-logs';
@@ -38,6 +37,7 @@ import { createClusterState } from '../../../src/core/evidence/state/cluster-sta
 import { awsExecutor } from '../../../src/core/execution/executors/aws.ts';
 import type { ExecutionContext } from '../../../src/core/execution/executors/executor.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
+import { createAutoScalingGroup } from './auto-scaling.ts';
 import { readIamResults } from './iam-results.ts';
 
 let stack: Stack;
@@ -389,7 +389,7 @@ test('scales and redeploys an ECS service', async () => {
 });
 
 test('resizes an Auto Scaling group', async () => {
-  await new AutoScaling(config()).createAutoScalingGroup({ AutoScalingGroupName: 'web', MinSize: 1, MaxSize: 1 });
+  await createAutoScalingGroup(config(), 'web');
   const after = { desired: 2, max: 2 };
   const change = { action: 'autoscaling.set-size', before: { desired: 1, max: 1 }, after } as const;
   expect(await apply({ kind: awsKinds.autoScalingGroup, name: 'web' }, change)).toMatchObject({

@@ -1,6 +1,5 @@
 // Each case is set up twice. Mendgate changes one copy, and a user changes the other with the rendered commands.
 
-import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { ECS } from '@aws-sdk/client-ecs';
 import { Lambda } from '@aws-sdk/client-lambda';
@@ -32,6 +31,7 @@ import { guardrails } from '../../support/builders/actions.ts';
 import * as fake from '../../support/fakes/fake-aws.ts';
 import { createFakeFunction } from '../../support/fakes/fake-lambda.ts';
 import { awkwardText, paste } from '../../support/process/shell.ts';
+import { createAutoScalingGroup } from './auto-scaling.ts';
 
 let stack: Stack;
 let bin: string;
@@ -200,7 +200,7 @@ const cases: Record<string, (name: string) => Promise<AwsStep[]>> = {
     return planChange(ref, { action: 'ecs.redeploy', before });
   },
   async 'autoscaling.set-size'(name) {
-    await new AutoScaling(config()).createAutoScalingGroup({ AutoScalingGroupName: name, MinSize: 1, MaxSize: 1 });
+    await createAutoScalingGroup(config(), name);
     const sizes = { before: { desired: 1, max: 1 }, after: { desired: 2, max: 3 } };
     return planChange({ kind: awsKinds.autoScalingGroup, name }, { action: 'autoscaling.set-size', ...sizes });
   },
