@@ -1,4 +1,4 @@
-// Both emulators change the state of alarms, but do not tell EventBridge.
+// LocalStack changes the state of alarms, but does not tell EventBridge.
 // See Amazon CloudWatch, "Alarm events and EventBridge".
 import {
   CloudWatchClient,
@@ -20,10 +20,14 @@ export interface AlarmChange {
   readonly previousState: AlarmState;
 }
 
-/** Returns a function that puts an event on the default bus for each alarm that has changed since its last call. */
-export function createAlarmPublisher(
+/**
+ * Returns a function that reports each alarm that has changed since its last call. With `publish`, it first puts an event
+ * on the default bus.
+ */
+export function createAlarmWatcher(
   emulator: Emulator,
-  onPublished: (change: AlarmChange) => void,
+  { publish }: { publish: boolean },
+  onChange: (change: AlarmChange) => void,
 ): () => Promise<void> {
   const eventBridge = new EventBridge(getClientConfig(emulator));
   const client = new CloudWatchClient(getClientConfig(emulator));
@@ -41,10 +45,12 @@ export function createAlarmPublisher(
           Resources: [alarm.AlarmArn ?? ''],
           Detail: JSON.stringify(detail),
         };
-        const { FailedEntryCount, Entries } = await eventBridge.putEvents({ Entries: [entry] });
-        if (FailedEntryCount) throw new Error(`EventBridge refused the event: ${Entries?.[0]?.ErrorMessage}`);
+        if (publish) {
+          const { FailedEntryCount, Entries } = await eventBridge.putEvents({ Entries: [entry] });
+          if (FailedEntryCount) throw new Error(`EventBridge refused the event: ${Entries?.[0]?.ErrorMessage}`);
+        }
         states.set(alarm.AlarmArn, state);
-        onPublished(detail);
+        onChange(detail);
       }
   };
 }

@@ -20,7 +20,7 @@ import { pollUntil } from '../../k8s/poll.ts';
 import { readPublishedPorts } from '../../localstack/published-ports.ts';
 import { bootstrap, deploy, type Emulator, getClientConfig } from '../deploy.ts';
 import { type OidcIssuer, serveOidcIssuer } from '../oidc-issuer.ts';
-import { type AlarmChange, createAlarmPublisher } from './alarm-events.ts';
+import { type AlarmChange, createAlarmWatcher } from './alarm-events.ts';
 import type { ServedCluster } from './cluster-server.ts';
 import { createInvoker, type Invoke } from './invoke.ts';
 import { type Host, listen, loopback } from './listen.ts';
@@ -42,6 +42,8 @@ export interface DemoTarget {
   readonly emulator: Emulator;
   /** Where the functions reach this machine. */
   readonly host: Host;
+  /** Set if the emulator itself tells EventBridge that an alarm has changed. */
+  readonly sendsAlarmEvents?: true;
   /** Returns the CDK context for this emulator, and a function to call with the outputs of the deployed stack. */
   prepare(demo: {
     stack: string;
@@ -89,7 +91,7 @@ const getSecretName = (id: string) => `cluster.${id.replaceAll('.', '_')}`;
  * @throws Error if the deployment fails or its functions cannot read a cluster.
  */
 export async function deployDemo(
-  { emulator, host, prepare }: DemoTarget,
+  { emulator, host, sendsAlarmEvents, prepare }: DemoTarget,
   clusters: readonly ServedCluster[],
   context: Values,
   cleanup: AsyncDisposableStack,
@@ -131,7 +133,7 @@ export async function deployDemo(
   const histories = [...clusters.map(({ id }) => id), ...regions.map(getAwsHistory)];
   const dynamodb = DynamoDBDocumentClient.from(new DynamoDBClient(getClientConfig(emulator)));
   const store = createDynamoStore({ client: dynamodb, table: outputs.IncidentsTableName ?? '' });
-  const alarms = forwardAlarms(emulator, cleanup);
+  const alarms = watchAlarms(emulator, !sendsAlarmEvents, cleanup);
   return {
     stack,
     tenant,
@@ -178,10 +180,10 @@ async function createCliToken(call: Call): Promise<string> {
   return token;
 }
 
-function forwardAlarms(emulator: Emulator, cleanup: AsyncDisposableStack): DemoDeployment['alarms'] {
+function watchAlarms(emulator: Emulator, publish: boolean, cleanup: AsyncDisposableStack): DemoDeployment['alarms'] {
   const alarms: DemoDeployment['alarms'] = new EventEmitter();
-  const publishAlarms = createAlarmPublisher(emulator, (change) => alarms.emit('change', change));
-  repeat('forward CloudWatch alarms', 3, publishAlarms, cleanup);
+  const checkAlarms = createAlarmWatcher(emulator, { publish }, (change) => alarms.emit('change', change));
+  repeat('watch CloudWatch alarms', 3, checkAlarms, cleanup);
   return alarms;
 }
 

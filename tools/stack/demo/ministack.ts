@@ -61,6 +61,7 @@ export async function openMiniStackTarget(
 export const toMiniStackTarget = (emulator: Emulator): DemoTarget => ({
   emulator,
   host: loopback,
+  sendsAlarmEvents: true,
   prepare: async ({ siteUrl }) => ({
     context: getMiniStackContext(emulator),
     connect({ ApiId, WebSocketApiId, Url = siteUrl }) {

@@ -27,7 +27,7 @@ beforeAll(async () => {
 
 type SetState = (state: 'ALARM' | 'OK') => Promise<void>;
 
-/** The stack's EventBridge rule sends these events to the queue. The emulator's own alarms publish none. */
+/** The stack's EventBridge rule sends these events to the queue. */
 function createCloudWatchAlarm(namespace: string): SetState {
   const dimensions = { ClusterName: clusterName, Namespace: namespace, PodName: workload };
   const metric = { namespace: 'ContainerInsights', name: 'pod_number_of_container_restarts', dimensions };

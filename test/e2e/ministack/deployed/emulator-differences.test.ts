@@ -30,35 +30,6 @@ const waitOptions = { timeoutMs: 120_000 };
 
 /** Each check passes while the emulator differs from AWS. When one fails, remove the entry and its workaround. */
 const checks: Record<string, () => Promise<void>> = {
-  'alarm-events': async () => {
-    const { url, arn } = await probeQueue('probe-alarms');
-    for (const [rule, pattern] of [
-      ['probe-alarms', { source: ['aws.cloudwatch'] }],
-      ['probe-others', { source: ['probe'] }],
-    ] as const) {
-      await deployment.aws.call('events', 'AWSEvents.PutRule', { Name: rule, EventPattern: JSON.stringify(pattern) });
-      await deployment.aws.call('events', 'AWSEvents.PutTargets', { Rule: rule, Targets: [{ Id: 'queue', Arn: arn }] });
-    }
-    const alarm = { AlarmName: 'probe', MetricName: 'm', Namespace: 'n', Period: 60, Statistic: 'Sum', Threshold: 1 };
-    const evaluation = { EvaluationPeriods: 1, ComparisonOperator: 'GreaterThanThreshold' };
-    await deployment.aws.call('monitoring', 'GraniteServiceVersion20100801.PutMetricAlarm', {
-      ...alarm,
-      ...evaluation,
-    });
-    const state = { AlarmName: 'probe', StateValue: 'ALARM', StateReason: 'probe' };
-    expect(await deployment.aws.call('monitoring', 'GraniteServiceVersion20100801.SetAlarmState', state)).toMatchObject(
-      {
-        status: 200,
-      },
-    );
-    // Once this later event arrives, the alarm event would have arrived too.
-    await deployment.aws.call('events', 'AWSEvents.PutEvents', {
-      Entries: [{ Source: 'probe', DetailType: 'probe', Detail: '{}' }],
-    });
-    const messages = await pollUntil('the other event', () => nonEmpty(() => drain(sqs, url)), waitOptions);
-    expect(messages.map(({ body }) => JSON.parse(body).source)).toEqual(['probe']);
-  },
-
   'stream-failures': async () => {
     const { url, arn } = await probeQueue('probe-stream-failures');
     const table = await dynamo.send(
@@ -142,13 +113,6 @@ const checks: Record<string, () => Promise<void>> = {
     expect(await getStatus('https')).toBe(502);
   },
 
-  'machine-timeout': async () => {
-    const wait = { Type: 'Wait', Seconds: 2, End: true };
-    expect(await runStateMachine({ StartAt: 'W', TimeoutSeconds: 1, States: { W: wait } })).toMatchObject({
-      status: 'SUCCEEDED',
-    });
-  },
-
   'missing-path': async () => {
     const pass = { Type: 'Pass', Parameters: { 'a.$': '$.not.there' }, End: true };
     expect(await runStateMachine({ StartAt: 'P', States: { P: pass } })).toMatchObject({
@@ -160,20 +124,6 @@ const checks: Record<string, () => Promise<void>> = {
   'large-output': async () => {
     const pass = { Type: 'Pass', Result: 'x'.repeat(300_000), End: true };
     expect(await runStateMachine({ StartAt: 'P', States: { P: pass } })).toMatchObject({ status: 'SUCCEEDED' });
-  },
-
-  'invalid-machine': async () => {
-    expect(await runStateMachine({ StartAt: 'A', States: { A: { Type: 'Pass', Next: 'Nowhere' } } })).toMatchObject({
-      status: 'FAILED',
-    });
-  },
-
-  'move-messages': async () => {
-    const response = await deployment.aws.call('sqs', 'AmazonSQS.StartMessageMoveTask', {
-      SourceArn: 'arn:aws:sqs:x:1:y',
-    });
-    expect(response).toMatchObject({ status: 400 });
-    expect(JSON.stringify(response)).toContain('InvalidAction');
   },
 
   'websocket-rejection': async () => {
@@ -237,11 +187,6 @@ async function probeSocket(name: string, code: string): Promise<string> {
   await deployment.aws.post('apigateway', `/v2/apis/${api.apiId}/stages`, { stageName: 'probe', autoDeploy: true });
   return `${deployment.config.endpoint.replace('http', 'ws')}/_aws/execute-api/${api.apiId}/probe`;
 }
-
-const nonEmpty = async <T>(read: () => Promise<T[]>): Promise<T[] | undefined> => {
-  const found = await read();
-  return found.length > 0 ? found : undefined;
-};
 
 let stateMachineCount = 0;
 async function runStateMachine(definition: object) {

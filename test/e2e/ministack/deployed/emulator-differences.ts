@@ -12,13 +12,6 @@ export interface EmulatorDifference {
 /** Differences in MiniStack 1.6.4 that the strict launcher does not patch. Printed after every run. */
 export const differences: readonly EmulatorDifference[] = [
   {
-    id: 'alarm-events',
-    feature: 'CloudWatch alarm state change',
-    ministack: 'emits no event',
-    aws: 'emits an EventBridge event',
-    workaround: 'publish the event with PutEvents, which the launcher allows',
-  },
-  {
     id: 'stream-failures',
     feature: 'stream record reported as a batch item failure',
     ministack: 'is skipped permanently',
@@ -54,13 +47,6 @@ export const differences: readonly EmulatorDifference[] = [
     workaround: 'call API Gateway directly',
   },
   {
-    id: 'machine-timeout',
-    feature: 'top-level TimeoutSeconds of a state machine',
-    ministack: 'is ignored',
-    aws: 'ends the execution as TIMED_OUT',
-    workaround: 'not needed; only state-level timeouts are used',
-  },
-  {
     id: 'missing-path',
     feature: 'unresolved path in Parameters',
     ministack: 'is null',
@@ -73,20 +59,6 @@ export const differences: readonly EmulatorDifference[] = [
     ministack: 'is accepted',
     aws: 'fails with States.DataLimitExceeded',
     workaround: 'src/asl matches AWS, and states pass references',
-  },
-  {
-    id: 'invalid-machine',
-    feature: 'transition to an undefined state',
-    ministack: 'is created',
-    aws: 'is rejected with InvalidDefinition',
-    workaround: 'test/unit/asl validates the definitions',
-  },
-  {
-    id: 'move-messages',
-    feature: 'StartMessageMoveTask',
-    ministack: 'is unsupported',
-    aws: 'redrives dead letters',
-    workaround: 'none; the redrive procedure in docs/guides/aws-alarms.md is untested',
   },
   {
     id: 'audit-deletes',
