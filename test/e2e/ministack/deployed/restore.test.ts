@@ -1,5 +1,3 @@
-// The emulator's point-in-time recovery ignores the time, so the data comes from a backup.
-
 import {
   CognitoIdentityProviderClient,
   CreateUserPoolCommand,
@@ -12,6 +10,7 @@ import {
   ListTablesCommand,
   paginateScan,
   RestoreTableFromBackupCommand,
+  UpdateContinuousBackupsCommand,
   waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
 import { DeleteObjectCommand, S3Client } from '@aws-sdk/client-s3';
@@ -173,6 +172,9 @@ test('brings back an emptied table, its secrets, evidence and documents', { time
 });
 
 test('checks a time without changing anything', async () => {
+  // The emulator's CloudFormation ignores this property of the table.
+  const PointInTimeRecoverySpecification = { PointInTimeRecoveryEnabled: true };
+  await dynamodb.send(new UpdateContinuousBackupsCommand({ TableName, PointInTimeRecoverySpecification }));
   expect(await restore({ time: new Date().toISOString() })).toContain('can be restored');
   expect(await send('GET', 'kill-switch')).toMatchObject({ stopped: false });
 });
