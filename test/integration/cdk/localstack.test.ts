@@ -50,8 +50,7 @@ describe('the LocalStack profile', () => {
     const [profile, real] = synthesizeBoth();
     const omitted = [...listTypes(real)].filter((type) => !listTypes(profile).has(type));
     // The nested stack has only the routes of API Gateway.
-    const lacking =
-      /ApiGatewayV2|CloudFormation::Stack|CloudFront|SES|LayerVersion|Dashboard|MetricFilter|Custom::/;
+    const lacking = /ApiGatewayV2|CloudFormation::Stack|CloudFront|SES|LayerVersion|Dashboard|MetricFilter|Custom::/;
     expect(omitted.filter((type) => !lacking.test(type))).toEqual([]);
     expect([...listTypes(profile)].filter((type) => lacking.test(type))).toEqual([]);
   });

@@ -105,14 +105,14 @@ export function isApprovable(proposal: EarlierProposal): boolean {
  */
 export const convertRequest: Conversion<ApprovalRequest> = async (record, { read, now }) => {
   const { tenant, incident, id, proposal: proposalId, kind, confirmation } = record.body;
-  if (!isOpen(record.body) || kind !== 'plan_approval')
-    return [{ ...record, body: { ...record.body, confirmation: convertQuestion(confirmation) } }];
+  const body = { ...record.body, confirmation: convertQuestion(confirmation) };
+  if (!isOpen(record.body) || kind !== 'plan_approval') return [{ ...record, body }];
   const proposal = await read<EarlierProposal>(keys.proposal(tenant, incident, proposalId));
-  if (proposal === undefined || !isApprovable(proposal)) return [record];
+  if (proposal === undefined || !isApprovable(proposal)) return [{ ...record, body }];
   const { plan } = convertProposal(proposal);
   const row = { kind: 'notify', id: deriveNotificationId(id), tenant, incident, at: now, approvalRequest: id };
   return [
-    { ...record, body: { ...record.body, planHash: computePlanHash(plan, proposal.cluster), approvals: [] } },
+    { ...record, body: { ...body, planHash: computePlanHash(plan, proposal.cluster), approvals: [] } },
     { ...keys.outbox(tenant, incident, row.id), type: 'OUTBOX', body: row },
   ];
 };
