@@ -84,7 +84,7 @@ test('a renamed action stays disabled, and stays in the rules that name it', asy
   expect((await settings.read(tenant, 'policy')).value.conditions[0]?.when).toBe("plan.action == 'sqs.set-attributes'");
 });
 
-test('the operator is told of the waivers in the latest version, which no longer approve anything', async () => {
+test('a notice lists the waivers in the latest version, which no longer approve anything', async () => {
   const autonomy = (alwaysSafe: object[], version: number) =>
     saved('autonomy', { ...defaults.autonomy, mayWaiveDefaultBand: false, alwaysSafe }, version);
   const { settings, warnings } = await migrate(4, autonomy([{ action: 'pod.evict' }], 1), autonomy([{ action }], 2));
