@@ -6,10 +6,10 @@ import type { Item, Key, Store, Write } from '../platform/ports/storage.ts';
 import { findSchema } from '../platform/store/damage.ts';
 import { parseItem, toItem } from '../platform/store/schemas.ts';
 import { fromFormat4 } from './format-4/migration.ts';
-import { fromFormat6 } from './format-6.ts';
+import { fromFormat6 } from './format-6/migrations.ts';
 import type { ConversionContext, Draft, Migration } from './migration.ts';
 
-const migrations: Readonly<Record<EarlierFormat, Migration>> = { 4: fromFormat4, 6: fromFormat6 };
+const migrations: Readonly<Record<EarlierFormat, readonly Migration[]>> = { 4: [fromFormat4], 6: fromFormat6 };
 
 /** The data that is migrated. `original` must return its records as they were before the first write. */
 export interface MigrationSource extends Omit<ConversionContext, 'read'> {
@@ -24,7 +24,7 @@ export interface Replacement {
 }
 
 const listMigrations = (format: number): Migration[] =>
-  earlierFormats.filter((from) => from >= format).map((from) => migrations[from]);
+  earlierFormats.filter((from) => from >= format).flatMap((from) => migrations[from]);
 
 const hasKey = (key: Key) => (other: Key) => other.pk === key.pk && other.sk === key.sk;
 

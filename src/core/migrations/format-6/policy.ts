@@ -1,7 +1,7 @@
-// From format 6 to 7: a policy can say which actions are never exempt from its rollback requirements.
+// A policy can say which actions are never exempt from its rollback requirements.
 
-import { isEarlierDefaultList } from '../../contracts/remediation/irreversible-actions.ts';
-import { convertBody, type Migration } from './migration.ts';
+import { isEarlierDefaultList } from '../../../contracts/remediation/irreversible-actions.ts';
+import { convertBody, type Migration } from '../migration.ts';
 
 interface Setting {
   name: string;
@@ -16,4 +16,4 @@ function keepRemovedActions(setting: Setting): object {
   return { ...setting, document };
 }
 
-export const fromFormat6: Migration = { SETTING: convertBody(keepRemovedActions) };
+export const migratePolicy: Migration = { SETTING: convertBody(keepRemovedActions) };
