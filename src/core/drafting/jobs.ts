@@ -16,7 +16,7 @@ import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { type ChangeSet, commit } from '../platform/store/commit.ts';
-import { keys } from '../platform/store/keys.ts';
+import { draftOutboxId, keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { namesAlert, toAlertPattern } from './similarity.ts';
@@ -86,7 +86,7 @@ export async function saveSuggestion(
   const change: RunbookChange = { tenant, actor: { kind: 'system', id: 'mendgate' }, now: clock.now() };
   const { value: drafting } = await settings.read(tenant, 'drafting');
   await commit(store, { tenant, incident: tenantLogId }, async () => {
-    const row = await loadItem(store, schemas.outbox, keys.draftOutbox(tenant, incident));
+    const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, draftOutboxId));
     const job = await loadItem(store, schemas.draftJob, keys.draftJob(tenant, incident));
     const done = row === undefined ? [] : [deleteItem(row)];
     if (job?.value.suggestion === undefined) return { output: null, writes: done };

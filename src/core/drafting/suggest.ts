@@ -88,7 +88,7 @@ export async function suggestRunbook(ports: DraftPorts, incident: Incident): Pro
     await store.write([save({ result: { status: 'skipped', message: suggestion.reason, at } })]);
     return;
   }
-  const rowKey = keys.draftOutbox(tenant, id);
+  const rowKey = keys.outbox(tenant, id, draftOutboxId);
   const row = await loadItem(store, schemas.outbox, rowKey);
   await store.write([
     save({ result: { ...pendingResult, at }, request, suggestion }),

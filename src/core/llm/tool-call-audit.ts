@@ -1,13 +1,13 @@
 // Records what a model sends to an MCP server. LLM functions cannot write an incident's audit log, so they store an
 // outbox row before each call, and `deliver-outbox` appends the entry.
 import { normalizeLine } from '../../contracts/common/text.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { callOutboxPrefix, keys } from '../platform/store/keys.ts';
-import { loadItem } from '../platform/store/read.ts';
-import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
+import { createItem, deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 
 /** A call of a source's tool. `arguments` is the JSON that is sent. */
 export interface SourceToolCall {
@@ -29,27 +29,23 @@ export async function recordToolCall(
   const id = `${callOutboxPrefix}${deriveId(at, call.source, call.tool, call.arguments)}`;
   const row = { kind: 'call', id, tenant, incident, at, ...call } as const;
   // Ignore a conflict: the existing row has the same content.
-  await store.write([createItem(schemas.outbox, keys.callOutbox(tenant, incident, id), row)]);
+  await store.write([createItem(schemas.outbox, keys.outbox(tenant, incident, id), row)]);
 }
 
 /** Appends a queued call to the incident's audit log. Safe to retry. */
 export async function auditToolCall(
   { store, clock }: Pick<Ports, 'store' | 'clock'>,
-  { tenant, incident, id }: { tenant: string; incident: string; id: string },
+  row: Stored<Extract<OutboxRow, { kind: 'call' }>>,
 ): Promise<void> {
-  const row = await loadItem(store, schemas.outbox, keys.callOutbox(tenant, incident, id));
-  if (row === undefined) return;
-  const { value } = row;
-  if (value.kind === 'call') {
-    // An LLM function wrote this row.
-    const detail = {
-      message: normalizeLine(redactText(`${value.tool} of ${value.source}`), 300),
-      arguments: normalizeLine(redactText(value.arguments), maxArgumentsLength),
-    };
-    await commit(store, { tenant, incident, receipt: id }, async () => ({
-      output: null,
-      log: [buildSystemEntry('deliver-outbox', clock.now(), 'tool_called', incident, detail)],
-    }));
-  }
+  const { tenant, incident, id, tool, source } = row.value;
+  // An LLM function wrote this row.
+  const detail = {
+    message: normalizeLine(redactText(`${tool} of ${source}`), 300),
+    arguments: normalizeLine(redactText(row.value.arguments), maxArgumentsLength),
+  };
+  await commit(store, { tenant, incident, receipt: id }, async () => ({
+    output: null,
+    log: [buildSystemEntry('deliver-outbox', clock.now(), 'tool_called', incident, detail)],
+  }));
   await store.write([deleteItem(row)]);
 }

@@ -33,6 +33,13 @@ export const answerOutboxPrefix = 'answer-';
 /** Starts the ID of the row with which an LLM function reports its call of an evidence source's tool. */
 export const callOutboxPrefix = 'call-';
 
+/** Returns the only kind of work that an outbox row may cause, if its ID is one that LLM functions can write. */
+export function findLlmRowKind(id: string): 'draft' | 'call' | 'question' | undefined {
+  if (id === draftOutboxId) return 'draft';
+  if (id.startsWith(callOutboxPrefix)) return 'call';
+  return id.startsWith(answerOutboxPrefix) ? 'question' : undefined;
+}
+
 const incidentKey = (tenant: string, incident: string, sk: string): Key => ({
   pk: incidentPartition(tenant, incident),
   sk,
@@ -54,10 +61,6 @@ export const keys = {
   incidentChanges: (tenant: string, incident: string) => incidentKey(tenant, incident, 'CHANGES'),
   reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
   draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),
-  draftOutbox: (tenant: string, incident: string) =>
-    buildKey(llmPartition(tenant, incident), `OUTBOX#${draftOutboxId}`),
-  callOutbox: (tenant: string, incident: string, id: string) =>
-    buildKey(llmPartition(tenant, incident), `OUTBOX#${id}`),
   llmTriage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'TRIAGE'),
   summary: (tenant: string, incident: string, investigation = 1) =>
     buildKey(llmPartition(tenant, incident), `SUMMARY#${investigation}`),
@@ -107,7 +110,7 @@ export const keys = {
   recoveryWatch: (tenant: string, incident: string, proposal: string) =>
     incidentKey(tenant, incident, `RECOVERY_WATCH#${proposal}`),
   outbox: (tenant: string, incident: string, id: string) =>
-    buildKey((id.startsWith(answerOutboxPrefix) ? llmPartition : incidentPartition)(tenant, incident), `OUTBOX#${id}`),
+    buildKey((findLlmRowKind(id) ? llmPartition : incidentPartition)(tenant, incident), `OUTBOX#${id}`),
   /** Has the key of an outbox row, so that the same IAM conditions and stream filter apply. */
   selfTest: (tenant: string, id: string) => incidentKey(tenant, id, 'OUTBOX#self-test'),
   receipt: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `RECEIPT#${id}`),
