@@ -66,7 +66,21 @@ export function explainMissingReport({ status, error }: ProbeRunRecord): string 
 /** The route behind `mendgate services apply`. It is limited to owners, because the server runs the probes in the request. */
 export const serviceFixRoutes = defineRoutes(
   'service-fixes',
-  ['clock', 'store', 'settings', 'docker', 'clusters', 'aws', 'evidence', 'connectors'],
+  [
+    'clock',
+    'store',
+    'settings',
+    'docker',
+    'clusters',
+    'aws',
+    'evidence',
+    'connectors',
+    'inventory',
+    'secrets',
+    'git',
+    'renderer',
+    'parser',
+  ],
   {
     'submit-service-fix': {
       endpoint: 'POST /api/v1/service-fixes',

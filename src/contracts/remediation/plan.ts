@@ -9,6 +9,7 @@ import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
 import { RequestAddress } from '../probes/own-requests.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
+import { Overwrite } from './deployer.ts';
 import { DryRunMethod } from './dry-run.ts';
 import { SafetyWarning } from './safety.ts';
 import { FinalStep, PlanStep } from './step.ts';
@@ -260,6 +261,8 @@ export const Plan = z.strictObject({
   steps: z.array(PlanStep),
   verification: VerificationSpec,
   finalSteps: z.array(FinalStep).min(1).optional(),
+  /** Set exactly if the plan changes a live object whose source does not have the change. One for each deployer. */
+  overwrittenBy: z.array(Overwrite).min(1).optional(),
   /** The unified diff of the steps. It is rendered from them again whenever the plan is shown. */
   diff: z.string(),
   /** Describes the rollback. Omitted if the plan has none. */

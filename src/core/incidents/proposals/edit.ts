@@ -7,7 +7,7 @@ import type { PlanEdit, Proposal } from '../../../contracts/remediation/remediat
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { checkPlan } from '../../planning/check-plan.ts';
 import { sourceReliability } from '../../planning/confidence.ts';
-import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
+import { attachSources } from '../../planning/deployers/attach.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { keys } from '../../platform/store/keys.ts';
@@ -17,7 +17,6 @@ import { openResource } from '../collect/readers.ts';
 import { createProposal } from './create-proposal.ts';
 import { draftRunbookProposal, type RunbookPorts } from './runbook-proposal.ts';
 
-type EditPorts = RunbookPorts & Parameters<typeof attachPullRequests>[0];
 type BuildResult = { plan: Plan } | { refused: string };
 
 /** The proposal that is being replaced. */
@@ -35,7 +34,7 @@ interface Revision {
  * @returns Undefined if the proposal is being replaced for another reason.
  */
 export async function draftRevision(
-  ports: EditPorts,
+  ports: RunbookPorts,
   revision: Revision,
   edit: PlanEdit | undefined,
 ): Promise<Proposal | undefined> {
@@ -49,13 +48,13 @@ export async function draftRevision(
   return toNextProposal(original.value, revision, failure?.message ?? policy.reason);
 }
 
-async function draftEdit(ports: EditPorts, revision: Revision, edit: PlanEdit): Promise<Proposal> {
+async function draftEdit(ports: RunbookPorts, revision: Revision, edit: PlanEdit): Promise<Proposal> {
   const { proposal } = revision;
   const { runbook } = proposal.plan;
   const built = await (runbook ? rebuildRunbook(ports, revision, runbook, edit) : rebuildAction(ports, revision, edit));
   if ('refused' in built) return toNextProposal(proposal, revision, built.refused);
   const plan = replaceChange(proposal.plan, built.plan);
-  return attachPullRequests(ports, toNextProposal({ ...proposal, plan, edit, hasSuppliedInputs: true }, revision));
+  return attachSources(ports, toNextProposal({ ...proposal, plan, edit, hasSuppliedInputs: true }, revision));
 }
 
 /** A revision collects no evidence, so it keeps the cluster and alert revision of the proposal that it copies. */
@@ -106,7 +105,7 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
 }
 
 async function rebuildRunbook(
-  ports: EditPorts,
+  ports: RunbookPorts,
   { incident, proposal, now }: Revision,
   runbook: PlanRunbook,
   edit: PlanEdit,
@@ -122,7 +121,7 @@ async function rebuildRunbook(
 }
 
 async function rebuildAction(
-  ports: EditPorts,
+  ports: RunbookPorts,
   { incident, proposal, now }: Revision,
   edit: PlanEdit,
 ): Promise<BuildResult> {

@@ -9,7 +9,7 @@ import { requireApprover } from '../../approvals/approvers.ts';
 import { deriveApprovalId } from '../../approvals/requests.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
-import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
+import { attachSources } from '../../planning/deployers/attach.ts';
 import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -136,5 +136,5 @@ async function draftCall(
     .filter(({ cause }) => cause === suspectChange.id)
     .map(({ facts: { failing: _, ...facts }, ...change }) => ({ ...change, facts }));
   const plan = hasEnded(incident.status) ? { ...built.plan, preconditions: changes } : built.plan;
-  return { proposal: await attachPullRequests(ports, createProposal(options, { plan, isSimulated }), 'request') };
+  return { proposal: await attachSources(ports, createProposal(options, { plan, isSimulated }), 'request') };
 }

@@ -6,6 +6,7 @@ import { getIncidentScope } from '../../../contracts/tenancy/project.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { isResultUnknown } from '../../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
+import { attachSources, type SourcePorts } from '../../planning/deployers/attach.ts';
 import { checkLivePlan } from '../../planning/live-state.ts';
 import { type CompileOptions, compileRunbook } from '../../planning/runbooks/compile.ts';
 import { loadActiveVersion } from '../../planning/runbooks/store.ts';
@@ -21,7 +22,7 @@ import { openResource } from '../collect/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 
 /** The ports that drafting a runbook's plan uses. */
-export type RunbookPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'evidence' | 'connectors'>;
+export type RunbookPorts = SourcePorts & Pick<Ports, 'evidence' | 'connectors'>;
 
 /** The runbook to propose. Its active version is used. */
 export interface RunbookDraftOptions extends ProposalOptions {
@@ -42,7 +43,7 @@ export async function draftRunbookProposal(ports: RunbookPorts, options: Runbook
     const plan = await checkWholeRunbook(ports, located, await compile(ports, located));
     const inputs = { hasSuppliedInputs: chosen?.inputs !== undefined, inputError: chosen?.inputError };
     // Connections are real even if the incident is in a simulated cluster.
-    return { proposal: createProposal(located, { plan, isSimulated: false, ...inputs }) };
+    return { proposal: await attachSources(ports, createProposal(located, { plan, isSimulated: false, ...inputs })) };
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;

@@ -44,7 +44,8 @@ import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit } from './sources/checkout.ts';
 import { isPermitted } from './suggestions.ts';
 
-type PlanningPorts = Pick<
+/** The ports that preparing a pull request uses. */
+export type PlanningPorts = Pick<
   Ports,
   'store' | 'settings' | 'inventory' | 'clusters' | 'secrets' | 'git' | 'renderer' | 'parser'
 >;

@@ -16,7 +16,7 @@ import type { Scope } from '../../../diagnosis/scope.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { Selection } from '../../../learning/history.ts';
 import { reviseActionCalls, selectBestPlan } from '../../../learning/select.ts';
-import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import { attachSources } from '../../../planning/deployers/attach.ts';
 import { findRecommended } from '../../../planning/opinions.ts';
 import { type Choice, type SelectOptions, toAlternative } from '../../../planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../planning/suggestions.ts';
@@ -33,7 +33,7 @@ import { buildLlmRunbookPlans } from './llm-runbooks.ts';
 import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 
 /** The ports that planning for a finding uses. */
-export type FindingPorts = TargetPorts & FixPorts & Parameters<typeof attachPullRequests>[0];
+export type FindingPorts = TargetPorts & FixPorts;
 type Refusal = Extract<RebuildResult, { refused: string }>;
 
 type DraftOptions = ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'>;
@@ -55,7 +55,7 @@ export async function draftFindingProposal(
   const all = nameAlternatives(fix, [...(selected.alternatives ?? []), ...others]);
   const plan = await addUndoOfUselessFix(ports, fix, incident, now);
   const content = { ...selected, plan, isSimulated: options.isSimulated, ...(all.length > 0 && { alternatives: all }) };
-  return { proposal: await attachPullRequests(ports, createProposal(options, content)) };
+  return { proposal: await attachSources(ports, createProposal(options, content)) };
 }
 
 async function selectFindingPlan(ports: FindingPorts, options: DraftOptions) {

@@ -24,7 +24,7 @@ import { loadIncidentOperations } from '../../../execution/operation-records.ts'
 import { computeBlastRadius } from '../../../planning/blast-radius.ts';
 import { toSteps } from '../../../planning/build-plan.ts';
 import { renderDiff } from '../../../planning/diff.ts';
-import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import { attachSources } from '../../../planning/deployers/attach.ts';
 import { checkLivePlan, fetchStepState } from '../../../planning/live-state.ts';
 import { adaptToManagers, survivesReconciliation } from '../../../planning/managed-objects.ts';
 import { readField } from '../../../planning/source-changes.ts';
@@ -65,7 +65,7 @@ export async function draftUndoProposal(
     { ...options, incident: { ...incident, cluster } },
     { plan, isSimulated: hasSimulationFlag(fix) },
   );
-  return { proposal: await attachPullRequests(ports, proposal, 'request') };
+  return { proposal: await attachSources(ports, proposal, 'request') };
 }
 
 /** Builds the plan that undoes a fix from the live objects. What the fix has undone of an earlier one stays undone. */
