@@ -6,7 +6,7 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import {
   type AuditLogCopy,
-  type LogVerdict,
+  type LogCheck,
   readAuditLogs,
   readOwnPublicKey,
   readPublicKey,
@@ -53,12 +53,12 @@ export const auditCommand = defineCommand({
         const publicKey = flags.publicKey === undefined ? ownKey() : readPublicKey(flags.publicKey);
         const source = file === undefined ? 'directory' : 'export';
         const chains = verifyLogs(logs, { source, publicKey, now: new Date().toISOString() });
-        const ok = chains.every((verdict) => verdict.ok);
+        const ok = chains.every((check) => check.ok);
         if (!ok) process.exitCode = 1;
         return { ok, hasCheckedSignatures: publicKey !== undefined, chains };
       },
       print({ chains, hasCheckedSignatures }, _context, flags) {
-        for (const verdict of chains) printLine(formatVerdict(verdict));
+        for (const check of chains) printLine(formatCheck(check));
         if (chains.length === 0) printLine('No audit logs found.');
         if (!hasCheckedSignatures)
           printStderr('Signatures were not checked, so a replaced or truncated log would pass. Add --public-key FILE.');
@@ -71,11 +71,11 @@ export const auditCommand = defineCommand({
   ],
 });
 
-function formatVerdict(verdict: LogVerdict): string {
-  const chain = sanitizeLine(verdict.chain);
-  if (!verdict.ok)
-    return `${colorize('red', 'BROKEN')}  ${chain}  ${'at' in verdict ? `at entry ${verdict.at}: ` : ''}${verdict.message}`;
-  const { entries, erased, head, signed = entries, signedAt } = verdict;
+function formatCheck(check: LogCheck): string {
+  const chain = sanitizeLine(check.chain);
+  if (!check.ok)
+    return `${colorize('red', 'BROKEN')}  ${chain}  ${'at' in check ? `at entry ${check.at}: ` : ''}${check.message}`;
+  const { entries, erased, head, signed = entries, signedAt } = check;
   const facts = [
     `${entries} ${entries === 1 ? 'entry' : 'entries'}${erased ? ` (${erased} without content)` : ''}`,
     `head ${head}`,

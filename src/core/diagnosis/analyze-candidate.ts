@@ -56,22 +56,22 @@ export function analyzeCandidate(
   const latentCauses: string[] = [];
   const gaps: EvidenceGap[] = [];
   const fallbacks: FindingResult[] = [];
-  function link(verdict: FindingResult): AnalysisResult {
-    const reported = withControllerReports(cluster, verdict.analysis, view);
+  function link(outcome: FindingResult): AnalysisResult {
+    const reported = withControllerReports(cluster, outcome.analysis, view);
     const analysis =
       view === undefined ? reported : withOutdatedInstance(cluster, withPodContext(cluster, reported, view));
-    if (verdict.isLatent) latentCauses.push(analysis.cause.id);
-    if (verdict.causedBy !== undefined) causedBy.set(analysis, verdict.causedBy);
-    if (verdict.affects !== undefined) affects.set(analysis, verdict.affects);
-    if (verdict.groupKey !== undefined) groupKeys.set(analysis, verdict.groupKey);
+    if (outcome.isLatent) latentCauses.push(analysis.cause.id);
+    if (outcome.causedBy !== undefined) causedBy.set(analysis, outcome.causedBy);
+    if (outcome.affects !== undefined) affects.set(analysis, outcome.affects);
+    if (outcome.groupKey !== undefined) groupKeys.set(analysis, outcome.groupKey);
     return analysis;
   }
   for (const analyzer of analyzers) {
-    const verdict = runAnalyzer(analyzer, cluster, candidate);
-    if (verdict.is === 'unknown') gaps.push(toGap(verdict));
-    if (verdict.is !== 'finding') continue;
-    if (analyzer.category === 'unknown') fallbacks.push(verdict);
-    else analyses.push(link(verdict));
+    const outcome = runAnalyzer(analyzer, cluster, candidate);
+    if (outcome.is === 'unknown') gaps.push(toGap(outcome));
+    if (outcome.is !== 'finding') continue;
+    if (analyzer.category === 'unknown') fallbacks.push(outcome);
+    else analyses.push(link(outcome));
   }
   const [best] = fallbacks.sort((a, b) => b.analysis.confidence - a.analysis.confidence);
   const fallback = best !== undefined && analyses.length === 0 ? link(best) : best?.analysis;
@@ -98,7 +98,7 @@ function filterRelevantGaps(
 }
 
 /**
- * Runs one analyzer. An exception becomes an `unknown` verdict, so that a failing analyzer neither aborts the diagnosis
+ * Runs one analyzer. An exception becomes an `unknown` outcome, so that a failing analyzer neither aborts the diagnosis
  * nor makes the object appear healthy.
  */
 export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): CauseResult {

@@ -153,10 +153,10 @@ function describeDecision(decision: Decision): ExplanationLine {
     case 'weighed': {
       const { object, field, at, confidence, why } = decision;
       const changed = field === undefined ? formatResource(object) : `${field} of ${formatResource(object)}`;
-      const verdict = `${confidence >= likelySuspect ? 'is' : 'is not'} blamed (${formatPercent(confidence)})`;
+      const conclusion = `${confidence >= likelySuspect ? 'is' : 'is not'} blamed (${formatPercent(confidence)})`;
       return {
         stage: 'blame',
-        message: `The change to ${changed} at ${formatUtcMinute(at)} ${verdict}: ${why}.`,
+        message: `The change to ${changed} at ${formatUtcMinute(at)} ${conclusion}: ${why}.`,
       };
     }
     case 'ranked': {

@@ -62,12 +62,12 @@ export function revalidatePrecondition(
   if (lookup.is === 'absent') return { is: 'gone', state: 'absent', message: `${objectRef} no longer exists` };
   const { object } = lookup;
   if (analyzer.needsSymptom) return checkStillRunning(object, objectRef);
-  const verdict = runAnalyzer(analyzer, cluster, object);
-  switch (verdict.is) {
+  const result = runAnalyzer(analyzer, cluster, object);
+  switch (result.is) {
     case 'unknown':
-      return { is: 'unknown', message: `${verdict.source}: ${verdict.reason}` };
+      return { is: 'unknown', message: `${result.source}: ${result.reason}` };
     case 'finding': {
-      const current = verdict.analysis;
+      const current = result.analysis;
       if (
         current.cause.id === precondition.cause &&
         isSameJson(omitHints(current.facts), omitHints(precondition.facts)) &&

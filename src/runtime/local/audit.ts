@@ -7,7 +7,7 @@ import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { AuditLogCopy } from '../../core/platform/store/audit/verify-logs.ts';
 
-export { type AuditLogCopy, type LogVerdict, verifyLogs } from '../../core/platform/store/audit/verify-logs.ts';
+export { type AuditLogCopy, type LogCheck, verifyLogs } from '../../core/platform/store/audit/verify-logs.ts';
 
 interface Row {
   pk: string;

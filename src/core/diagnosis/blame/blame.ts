@@ -71,7 +71,7 @@ export function blameChanges(
   return [...new Set([...hypotheses, ...groups.keys()])].map((item) => {
     const blame =
       suspects.get(item) ?? blames.find((other) => other.finding === item || other.hypotheses.includes(item));
-    return recordVerdicts(addEffects(addSuspects(item, suspects.get(item)), groups.get(item)), blame);
+    return recordAssessments(addEffects(addSuspects(item, suspects.get(item)), groups.get(item)), blame);
   });
 }
 
@@ -287,13 +287,13 @@ function addEffects(hypothesis: Hypothesis, group: readonly Blame[] | undefined)
   };
 }
 
-const maxVerdicts = 8;
+const maxAssessments = 8;
 
-const recordVerdicts = (hypothesis: Hypothesis, blame: Blame | undefined): Hypothesis =>
+const recordAssessments = (hypothesis: Hypothesis, blame: Blame | undefined): Hypothesis =>
   addDecisions(
     hypothesis,
     ...(blame?.changes ?? [])
-      .slice(0, maxVerdicts)
+      .slice(0, maxAssessments)
       .map(({ change: { object, at }, fields: [field], confidence, why }) => ({
         type: 'weighed' as const,
         object,

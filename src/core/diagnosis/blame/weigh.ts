@@ -2,7 +2,7 @@
 
 import { type BlameReason, likelySuspect } from '../../../contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { ReleasedChange, ReleaseVerdict } from '../changes/release.ts';
+import type { ReleaseAssessment, ReleasedChange } from '../changes/release.ts';
 
 /** What is observed about one change at one component. */
 export interface Signs {
@@ -23,7 +23,7 @@ export interface Signs {
 }
 
 /** How well a release fits a failure. */
-export interface Fit extends Pick<ReleaseVerdict, 'fields' | 'suspected' | 'linked'> {
+export interface Fit extends Pick<ReleaseAssessment, 'fields' | 'suspected' | 'linked'> {
   /** The change in it that fits best. */
   change: ReleasedChange;
   /** The product of where the failure shows, what the change can affect, when it took effect, and what errors say. */
@@ -39,8 +39,8 @@ export interface Fit extends Pick<ReleaseVerdict, 'fields' | 'suspected' | 'link
   canProduce(cause: AnalysisResult): boolean;
 }
 
-/** A release with its verdict. `why` is the reason to blame it, or why there is none, as a clause. */
-export type WeighedChange = Fit & ReleaseVerdict & { why: string };
+/** A release with its assessment. `why` is the reason to blame it, or why there is none, as a clause. */
+export type WeighedChange = Fit & ReleaseAssessment & { why: string };
 
 /** Says whether a rule names a cause: one that a `release` can bring, or one that comes from `elsewhere`. */
 export type KnownCause = 'release' | 'elsewhere' | undefined;

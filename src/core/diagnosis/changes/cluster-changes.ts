@@ -89,10 +89,10 @@ function toReleasedChange(
     loadedAt: workload && findLoadTime(difference, workload),
     findLoading: (onset) => findLoading(difference, workload, onset),
     compareWithOnset: (workedUntil) => compareWithOnset(cluster, difference, workload, workedUntil),
-    report(verdict) {
+    report(assessment) {
       const isOwn = origin.difference === difference;
-      const fields = isOwn ? verdict.fields : selectOwnerFields(origin.difference, verdict.fields);
-      return reportRelease(cluster, { ...verdict, ...origin, fields, resource, workload });
+      const fields = isOwn ? assessment.fields : selectOwnerFields(origin.difference, assessment.fields);
+      return reportRelease(cluster, { ...assessment, ...origin, fields, resource, workload });
     },
   };
 }

@@ -37,7 +37,7 @@ export interface ReleasedChange extends Pick<Change, 'at' | 'notBefore' | 'by'> 
    */
   compareWithOnset(workedUntil: Instant | undefined): 'served' | 'at-onset' | undefined;
   /** Describes its release, and lists the ways to undo that. */
-  report(verdict: ReleaseVerdict): ReleaseReport;
+  report(assessment: ReleaseAssessment): ReleaseReport;
 }
 
 /** How a change has taken effect before a failure. */
@@ -72,7 +72,7 @@ export interface FieldEffect {
 }
 
 /** What blame has concluded about a release. */
-export interface ReleaseVerdict {
+export interface ReleaseAssessment {
   /** The probability that it is a cause. */
   confidence: number;
   reason: BlameReason | undefined;

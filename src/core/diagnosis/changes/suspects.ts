@@ -17,10 +17,10 @@ import { type Difference, listDifferences } from './differences.ts';
 import type { Dependent } from './exposure.ts';
 import { hasEffect } from './field-weight.ts';
 import { maxGapSeconds, type Release, refersTo } from './grouping.ts';
-import type { ReleaseVerdict } from './release.ts';
+import type { ReleaseAssessment } from './release.ts';
 
 /** A release that may explain a failure, with the change in it that fits best and the object through which that acts. */
-export interface RankedRelease extends ReleaseVerdict, Pick<Dependent, 'resource' | 'workload'> {
+export interface RankedRelease extends ReleaseAssessment, Pick<Dependent, 'resource' | 'workload'> {
   release: Release;
   difference: Difference;
 }

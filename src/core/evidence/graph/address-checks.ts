@@ -74,8 +74,8 @@ const isRemote = (host: string): boolean =>
 
 /** Describes a check, and says where it ran. */
 export function describeAddressCheck(check: AddressCheck): string {
-  const verdict = check.result === 'inconclusive' ? 'is inconclusive' : check.result;
-  return `a check of ${formatHostPort(check)} from ${check.origin} ${verdict}: ${check.message}`;
+  const conclusion = check.result === 'inconclusive' ? 'is inconclusive' : check.result;
+  return `a check of ${formatHostPort(check)} from ${check.origin} ${conclusion}: ${check.message}`;
 }
 
 /**

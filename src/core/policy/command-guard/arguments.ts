@@ -2,7 +2,7 @@
 import type { GuardResult } from '../../../contracts/config/guard.ts';
 import { checkReadDirectory } from './paths.ts';
 import { type Arguments, compilePattern } from './patterns.ts';
-import { allowed, pickStrictest, review } from './verdict.ts';
+import { allowed, pickStrictest, review } from './results.ts';
 
 type Check = (parsed: Arguments, input: string | undefined) => GuardResult;
 

@@ -1,10 +1,10 @@
 import type { GuardRequest, GuardResult, GuardSettings } from '../../../contracts/config/guard.ts';
 import { splitWords } from './patterns.ts';
 import { createProgramChecker, type Language, type NestedChecks } from './programs.ts';
+import { allowed, pickStrictest, refuse, review } from './results.ts';
 import { readOnlyMongoMethods } from './rules/databases.ts';
 import { checkShell, type ShellContext } from './shell.ts';
 import { checkSql, loadSqlParser, type SqlBudget } from './sql.ts';
-import { allowed, pickStrictest, refuse, review } from './verdict.ts';
 import { unknownText } from './words.ts';
 
 const maxLength = 8192;

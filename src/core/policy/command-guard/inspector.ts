@@ -4,16 +4,16 @@
 import type { GuardResult, GuardSettings } from '../../../contracts/config/guard.ts';
 import type { Observer } from './checker.ts';
 import type { ProgramCall } from './patterns.ts';
+import { checkDenylist } from './results.ts';
 import type { SqlDialect } from './sql.ts';
 import type { StatementFacts } from './statements.ts';
-import { checkDenylist } from './verdict.ts';
 
 /** Stands for the value of an environment variable that has a credential. */
 export const secretText = 'MENDGATESECRET';
 
 /** What the guard finds in a shell command. Variables are expanded as far as that is possible. */
 export interface ScriptFacts {
-  verdict: GuardResult;
+  guard: GuardResult;
   /** Every call, including those in wrappers and nested scripts. */
   calls: ProgramCall[];
   /** The result for each call and script, apart from those for SQL. */
@@ -62,10 +62,10 @@ export async function loadCommandInspector(settings: GuardSettings): Promise<Com
           statements.push(inspectSql(code.language, code.source, result));
         else results.push(result);
       };
-      const verdict = check({ command, shell: 'sh' }, { secretText, onCall: (call) => calls.push(call), onResult });
+      const guard = check({ command, shell: 'sh' }, { secretText, onCall: (call) => calls.push(call), onResult });
       // The result for a statement also becomes that of the calls around it.
-      const isOwn = (result: GuardResult) => !statements.some((statement) => statement.verdict === result);
-      return { verdict, calls, results: [...results, verdict].filter(isOwn), statements };
+      const isOwn = (result: GuardResult) => !statements.some((statement) => statement.guard === result);
+      return { guard, calls, results: [...results, guard].filter(isOwn), statements };
     },
   };
 }

@@ -1,5 +1,6 @@
 import type { GuardResult } from '../../../contracts/config/guard.ts';
 import { compileGlobs, splitWords } from './patterns.ts';
+import { allowed, refuse, review } from './results.ts';
 import {
   credentialDirectories,
   credentialLocations,
@@ -7,7 +8,6 @@ import {
   publicPaths,
   typicalCredentialFiles,
 } from './rules/credentials.ts';
-import { allowed, refuse, review } from './verdict.ts';
 
 const credentialName = compileGlobs(splitWords(credentialPaths));
 const credentialDirectory = compileGlobs(splitWords(credentialDirectories));

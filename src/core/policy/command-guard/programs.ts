@@ -11,6 +11,7 @@ import {
   type ProgramCall,
   splitWords,
 } from './patterns.ts';
+import { allowed, checkDenylist, pickStrictest, refuse, review } from './results.ts';
 import { cloudRules } from './rules/cloud.ts';
 import { containerRules } from './rules/containers.ts';
 import { databaseRules } from './rules/databases.ts';
@@ -22,7 +23,6 @@ import { systemRules, unknownProgramRule } from './rules/system.ts';
 import { wrapperRules } from './rules/wrappers.ts';
 import { compileServerCheck } from './servers.ts';
 import { checkEnvironment, type Invocation } from './shell.ts';
-import { allowed, checkDenylist, pickStrictest, refuse, review } from './verdict.ts';
 import { unknownText } from './words.ts';
 
 /** A language that the guard can check. */

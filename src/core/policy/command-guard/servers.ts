@@ -1,7 +1,7 @@
 // A client sends its stored token or password to the server that it is pointed at, even for a read.
 import type { GuardResult, ProgramRule } from '../../../contracts/config/guard.ts';
 import { type Arguments, compileOptionNames, splitWords } from './patterns.ts';
-import { allowed, pickStrictest, review } from './verdict.ts';
+import { allowed, pickStrictest, review } from './results.ts';
 import { unknownText } from './words.ts';
 
 /** Clients disagree on how to read other forms. For example, a query or a path with dots can name a second host. */

@@ -10,6 +10,7 @@ import {
 } from 'unbash';
 import type { GuardResult } from '../../../contracts/config/guard.ts';
 import { checkReadPath, checkWritePath, isBareGlob } from './paths.ts';
+import { allowed, pickStrictest, refuse, review } from './results.ts';
 import { secretName } from './rules/credentials.ts';
 import {
   harmlessAssignment,
@@ -22,7 +23,6 @@ import {
 } from './rules/environment.ts';
 import { checkServerAddress } from './servers.ts';
 import { hasTooManySubstitutions } from './substitutions.ts';
-import { allowed, pickStrictest, refuse, review } from './verdict.ts';
 import {
   expandQuoted,
   expandWord,

@@ -3,8 +3,8 @@ import mysql from 'node-sql-parser/build/mysql.js';
 import transactSql from 'node-sql-parser/build/transactsql.js';
 import type { GuardResult, GuardSettings } from '../../../contracts/config/guard.ts';
 import { compileGlobs, splitWords } from './patterns.ts';
+import { allowed, checkDenylist, pickStrictest, refuse, review } from './results.ts';
 import { credentialIdentifiers, destructiveStatement, readOnlyFunctions, refusedFunctions } from './rules/sql.ts';
-import { allowed, checkDenylist, pickStrictest, refuse, review } from './verdict.ts';
 
 /** `sql` means that the database product is unknown. */
 export type SqlDialect = 'postgres' | 'mysql' | 'sql';

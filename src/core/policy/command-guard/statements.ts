@@ -1,4 +1,4 @@
-// Describes what SQL does. Only `verdict` and `types` come from a grammar. The other facts come from keywords, so that they
+// Describes what SQL does. Only `guard` and `types` come from a grammar. The other facts come from keywords, so that they
 // also cover the body of a procedure, and they can only count against a statement.
 
 import type { GuardResult } from '../../../contracts/config/guard.ts';
@@ -14,7 +14,7 @@ import {
 export interface StatementFacts {
   source: string;
   /** `allow` means that the text only reads. */
-  verdict: GuardResult;
+  guard: GuardResult;
   /** The statements as PostgreSQL's parser names them. It is empty for another dialect, and for invalid text. */
   types: string[];
   /** Whether it removes a database, a schema, a table or all rows of a table. */
@@ -40,13 +40,13 @@ const userCreation = /\bcreate\s+(?:or\s+replace\s+)?(?:user|role)\s+(?:if\s+not
 const accountTables = /\bmysql\s*\.\s*(?:user|global_priv|servers)\b|\bpg_subscription\b/;
 
 /** Describes SQL text, given the guard's verdict on it. */
-export function inspectSql(dialect: SqlDialect, source: string, verdict: GuardResult): StatementFacts {
+export function inspectSql(dialect: SqlDialect, source: string, guard: GuardResult): StatementFacts {
   const code = stripLiterals(source).toLowerCase().replace(/["`]/g, '');
   const statements = code.split(';');
   const lacksCondition = (start: RegExp) => statements.some((text) => start.test(text) && !hasCondition(text));
   return {
     source,
-    verdict,
+    guard,
     types: dialect === 'postgres' ? listPostgresStatements(source) : [],
     isWholesale: wholesale.test(code) || lacksCondition(/\bdelete\s+(?:\w+\s+)?from\b/),
     leavesDatabase: outsideAccess.test(code) || listWords(code).some((word) => refusedFunction.test(word)),

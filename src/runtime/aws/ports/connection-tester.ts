@@ -7,7 +7,7 @@ import { connectors } from './connectors.ts';
 import { memoizePort } from './factory.ts';
 import { createInvoker } from './invoke.ts';
 
-/** Tests connections in another function, which holds the credentials and returns only the verdict. */
+/** Tests connections in another function, which holds the credentials and returns only the result. */
 export const connectionTester = memoizePort((environment): Ports['connectionTester'] => {
   const invoke = createInvoker(() => environment('CONNECTION_TESTER'), 23);
   return {

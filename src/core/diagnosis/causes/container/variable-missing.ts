@@ -65,9 +65,9 @@ export const variableMissing = defineCause({
     let gap: UnknownResult | undefined;
     for (const podContainer of listCrashedContainers(view, cluster)) {
       const log = readLog(cluster, podContainer);
-      const verdict = 'is' in log ? log : analyzeLog(cluster, view, podContainer, log);
-      if (verdict?.is === 'finding') return verdict;
-      if (verdict?.is === 'unknown') gap ??= verdict;
+      const result = 'is' in log ? log : analyzeLog(cluster, view, podContainer, log);
+      if (result?.is === 'finding') return result;
+      if (result?.is === 'unknown') gap ??= result;
     }
     // The application may start without the variable and then fail on each request.
     const { failure } = view.problems.length === 0 ? findReadyPodFailure(cluster, candidate, view) : {};

@@ -11,7 +11,7 @@ import { isSameTarget } from '../../../evidence/format.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { toAwsResource } from '../../aws/links.ts';
 import type { AwsComponent } from '../../graph/aws-component.ts';
-import type { ReleasedChange, ReleaseReport, ReleaseVerdict } from '../release.ts';
+import type { ReleaseAssessment, ReleasedChange, ReleaseReport } from '../release.ts';
 import { getRelease, getSetting, listStandingChanges, type StandingChange } from './changes.ts';
 import { compareWithEarlierRevision } from './controls.ts';
 import { listAwsFields, weighSetting } from './fields.ts';
@@ -38,7 +38,7 @@ export function listAwsChanges(component: AwsComponent, all: readonly AwsCompone
     findLoading: (onset) => findAwsLoading(component, change, onset),
     compareWithOnset: (workedUntil) =>
       workedUntil === undefined ? undefined : wasHealthy(component, change, workedUntil) ? 'served' : 'at-onset',
-    report: (verdict) => reportRelease(component, change, verdict, listOtherParts(change, all, verdict)),
+    report: (assessment) => reportRelease(component, change, assessment, listOtherParts(change, all, assessment)),
   }));
 }
 
@@ -58,20 +58,24 @@ interface Part {
 }
 
 /** Undoing a release also undoes what it did to the other resources that can affect the failure. */
-function listOtherParts(change: StandingChange, all: readonly AwsComponent[], verdict: ReleaseVerdict): Part[] {
-  const linked = all.filter(({ resource }) => verdict.linked.some((object) => isSameTarget(object, resource)));
+function listOtherParts(change: StandingChange, all: readonly AwsComponent[], assessment: ReleaseAssessment): Part[] {
+  const linked = all.filter(({ resource }) => assessment.linked.some((object) => isSameTarget(object, resource)));
   return linked.flatMap((component) =>
     listStandingChanges(component.view)
       .filter((other) => other !== change && getRelease(other) === getRelease(change))
       .flatMap((other) => {
-        const fields = listRiskyFields(component, other, verdict);
+        const fields = listRiskyFields(component, other, assessment);
         return fields.length === 0 ? [] : { object: component.resource, fields: [...fields, ...(other.details ?? [])] };
       }),
   );
 }
 
 /** Undoing a likely change leaves its raised limits and new variables alone, unless there is a reason to blame them. */
-function listRiskyFields(component: AwsComponent, change: StandingChange, { suspected }: ReleaseVerdict): FieldDiff[] {
+function listRiskyFields(
+  component: AwsComponent,
+  change: StandingChange,
+  { suspected }: ReleaseAssessment,
+): FieldDiff[] {
   const { diff = [], published = [] } = change;
   return diff.filter(
     (field) =>
@@ -83,20 +87,20 @@ function listRiskyFields(component: AwsComponent, change: StandingChange, { susp
 }
 
 /** Time alone does not say which of several settings is at fault. */
-const singlesOut = (reason: ReleaseVerdict['reason']): boolean => reason === 'named' || reason === 'failing';
+const singlesOut = (reason: ReleaseAssessment['reason']): boolean => reason === 'named' || reason === 'failing';
 
 function reportRelease(
   component: AwsComponent,
   change: StandingChange,
-  verdict: ReleaseVerdict,
+  assessment: ReleaseAssessment,
   others: Part[],
 ): ReleaseReport {
   const { at, notBefore, by, revision, message, diff = [], published = [] } = change;
-  const { reason } = verdict;
+  const { reason } = assessment;
   const object = getObject(component, change);
-  const best = verdict.fields.slice(0, 1);
-  const undone = reason ? listRiskyFields(component, change, verdict) : diff;
-  const fields = [...new Set([...verdict.fields.filter((field) => undone.includes(field)), ...undone])];
+  const best = assessment.fields.slice(0, 1);
+  const undone = reason ? listRiskyFields(component, change, assessment) : diff;
+  const fields = [...new Set([...assessment.fields.filter((field) => undone.includes(field)), ...undone])];
   const isSingledOut = singlesOut(reason) || Math.max(fields.length, published.length) <= 1;
   const shown = [...new Set([...best, ...(isSingledOut ? [] : published), ...fields])];
   const also = others.map((part) => `${labelFields(part.fields)} of ${nameResource(part.object)}`).join(' and ');
@@ -109,13 +113,18 @@ function reportRelease(
       isSingledOut && best[0]
         ? `A change to ${labelField(best[0].path)} of ${object.name} probably caused the failure`
         : undefined,
-    suspects: [toSuspect(change, { ...verdict, wasHealthyAfter }, { object, fields }, others)],
+    suspects: [toSuspect(change, { ...assessment, wasHealthyAfter }, { object, fields }, others)],
   };
 }
 
-function toSuspect(change: StandingChange, verdict: ReleaseVerdict, { object, fields }: Part, others: Part[]): Suspect {
+function toSuspect(
+  change: StandingChange,
+  assessment: ReleaseAssessment,
+  { object, fields }: Part,
+  others: Part[],
+): Suspect {
   const { at, by, stack, revision, diff = [], published = [], details = [] } = change;
-  const { confidence, reason, suspected, wasHealthyAfter } = verdict;
+  const { confidence, reason, suspected, wasHealthyAfter } = assessment;
   const blamed = [...published, ...diff].filter((field) => singlesOut(suspected.get(field)));
   return {
     object,

@@ -29,14 +29,14 @@ export const forNode =
         is: 'unknown',
         ...toEvidenceGap(citeObject({ kind: 'Node', name }), invalid[0]?.reason ?? 'unreadable'),
       };
-    const verdict = analyze(cluster, {
+    const result = analyze(cluster, {
       candidate,
       node,
       name,
       age: ageSeconds(node.metadata.creationTimestamp, cluster.at),
     });
     // Checked last because most nodes are healthy.
-    return verdict.is === 'finding' && isBeingRemoved(cluster, node) ? { is: 'healthy' } : verdict;
+    return result.is === 'finding' && isBeingRemoved(cluster, node) ? { is: 'healthy' } : result;
   };
 
 /** Whether the node is being deleted, is marked for termination, or is cordoned and drained. */

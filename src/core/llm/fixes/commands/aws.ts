@@ -81,9 +81,9 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
   if (verb === 'get' && parameters.some(({ value }) => value?.includes(' ')))
     return { refused: 'the values of a get operation cannot have spaces, because aws could take one for a local file' };
   const words = parameters.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`));
-  const { verdict } = subject.inspector.inspectScript(formatWords('aws', service, operation, ...words));
+  const { guard } = subject.inspector.inspectScript(formatWords('aws', service, operation, ...words));
   const isReadVerb = readVerbs.includes(verb);
-  if ((isReadVerb && verdict.rule === 'credentials') || createsCredential.test(operation)) return harms.credential;
+  if ((isReadVerb && guard.rule === 'credentials') || createsCredential.test(operation)) return harms.credential;
   if (printsEnvironment.test(`${service} ${operation}`)) return harms.credential;
   if (runsCode.test(operation)) return harms.code;
   if (wholesale.test(operation)) return harms.data;
@@ -93,9 +93,9 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
   const namesRef = parameters.some(({ value }) => value?.includes(ref.name));
   return {
     command: { program: 'aws', args: [service, operation, ...words] },
-    isRead: isReadVerb && verdict.verdict === 'allow',
+    isRead: isReadVerb && guard.verdict === 'allow',
     cautions: [
-      ...(verdict.verdict === 'refuse' ? [removalCaution] : []),
+      ...(guard.verdict === 'refuse' ? [removalCaution] : []),
       ...(!isReadVerb && (service === 'iam' || /-(?:policy|permission|ingress)$/.test(operation))
         ? [accessCaution]
         : []),

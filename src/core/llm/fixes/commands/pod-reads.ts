@@ -35,11 +35,11 @@ const signIns = {
 /** Whether the words after `--` in `kubectl exec` are known to change nothing, and to disclose no variable with a credential. */
 export function isPodRead(
   words: readonly string[],
-  { verdict, calls }: ScriptFacts,
+  { guard, calls }: ScriptFacts,
   subject: InvestigationSubject,
   known: KnownNames,
 ): boolean {
-  if (verdict.verdict !== 'allow') return false;
+  if (guard.verdict !== 'allow') return false;
   if (calls.some((call) => opaquePrograms.includes(call.name) || hasUnknownAddress(call, known))) return false;
   return subject.inspector.isPlainRead(formatWords(...removeSignIn(words, calls)));
 }

@@ -22,7 +22,7 @@ export function judgeSql(
   const refusal =
     checkStatement(facts, readAlertingNames(subject, [], [connection.address])) ?? checkForm(connection, facts);
   if (refusal !== undefined) return refusal;
-  const isRead = facts.verdict.verdict === 'allow';
+  const isRead = facts.guard.verdict === 'allow';
   return {
     command: { program: 'sql', connection, statement: text, maxRows: isRead ? 0 : maxRows },
     isRead,
@@ -71,9 +71,9 @@ function checkForm({ type }: ConnectionInfo, { source, types }: StatementFacts):
 
 /** Withholds SQL for the harm that it can do, wherever it runs. */
 export function checkStatement(facts: StatementFacts, known: KnownNames): ActionRefusal | undefined {
-  const { source, verdict } = facts;
-  if (verdict.rule.startsWith('denylist')) return harms.denylist;
-  if (verdict.rule === 'hidden-code' || verdict.rule === 'dynamic') return harms.code;
+  const { source, guard } = facts;
+  if (guard.rule.startsWith('denylist')) return harms.denylist;
+  if (guard.rule === 'hidden-code' || guard.rule === 'dynamic') return harms.code;
   if (facts.leavesDatabase) return withhold('its SQL runs programs or uses files outside the database');
   if (facts.isWholesale) return harms.data;
   const setsPassword = /^\s*(?:alter|create|set)\b/i.test(source);
@@ -90,8 +90,8 @@ export function checkStatement(facts: StatementFacts, known: KnownNames): Action
 }
 
 /** Says what a user should look for in SQL. */
-export const listSqlCautions = ({ removes, updatesAllRows, verdict }: StatementFacts): string[] => [
+export const listSqlCautions = ({ removes, updatesAllRows, guard }: StatementFacts): string[] => [
   ...(removes ? [removalCaution] : []),
   ...(updatesAllRows ? ['It updates every row of a table.'] : []),
-  ...(verdict.rule === 'terminate all sessions' ? ['It ends sessions without a condition.'] : []),
+  ...(guard.rule === 'terminate all sessions' ? ['It ends sessions without a condition.'] : []),
 ];
