@@ -37,12 +37,12 @@ export function PlanDetails(context: PlanViewProps): ReactNode {
           <Diff diff={plan.diff} label="Whole diff" />
         </div>
       )}
-      {report?.output !== undefined && (
-        <div>
-          <Box variant="h4">Pasted output</Box>
-          <TextBlock text={report.output} label="Pasted output" />
+      {listPastedOutput(report, plan).map(({ label, text }) => (
+        <div key={label}>
+          <Box variant="h4">{label}</Box>
+          <TextBlock text={text} label={label} />
         </div>
-      )}
+      ))}
       <div>
         <Box variant="h4">Evidence</Box>
         <EvidenceLines evidence={plan.evidence} />
@@ -86,4 +86,12 @@ function listRecords(context: PlanViewProps): Entry[] {
     ...toEntries('Expires', expiry && `${expiry}.${kind === 'plan_approval' ? ' Expired plans do not run.' : ''}`),
     ...toEntries('Plan hash', planHash),
   ];
+}
+
+function listPastedOutput(report: PlanContext['report'], { steps }: PlanContext['plan']) {
+  const label = 'Pasted output';
+  const own = (report?.steps ?? []).flatMap(({ number, output: text }) =>
+    text === undefined ? [] : { label: steps.length > 1 ? `${label} of step ${number}` : label, text },
+  );
+  return own.length > 0 || report?.output === undefined ? own : [{ label, text: report.output }];
 }

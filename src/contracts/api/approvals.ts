@@ -18,7 +18,7 @@ import {
   Proposal,
 } from '../remediation/remediation.ts';
 import { Schedule } from '../remediation/timing.ts';
-import { listUnacknowledged } from '../remediation/user-steps.ts';
+import { listUnacknowledged, StepReport } from '../remediation/user-steps.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
@@ -132,11 +132,22 @@ export const TakeRequest = z.strictObject({
 export type TakeRequest = z.infer<typeof TakeRequest>;
 nameSchema({ TakeRequest }, 'A statement that the signed-in user will run the steps of a request.');
 
+const PastedOutput = z.string().max(100_000, 'must have at most 100,000 characters; paste the part that matters');
+
 /** "I ran it". It is a claim, so only measurements give the verdict. */
 export const ReportRequest = z.strictObject({
   planHash: PlanHash,
-  /** What the commands printed. It is masked, and only its start and end are kept if it is long. */
-  output: z.string().max(100_000, 'must have at most 100,000 characters; paste the part that matters').optional(),
+  output: PastedOutput.optional().describe(
+    'What all commands printed. The status lines in it give the exit status and the output of each step. It is masked, and only its start and end are kept if it is long',
+  ),
+  steps: z
+    .array(StepReport.extend({ output: PastedOutput.optional() }))
+    .max(100)
+    .refine((steps) => new Set(steps.map(({ number }) => number)).size === steps.length, 'contains a step twice')
+    .optional()
+    .describe(
+      'The result of each command. A step without an exit status counts as run, unless an earlier one has failed',
+    ),
   /** The token from an email. It must match the request, plan and user, and can be used once. */
   link: ApprovalLinkToken.optional(),
 });
@@ -410,7 +421,8 @@ export const decisionRoutes = defineRoutes('decisions', ['clock', 'store', 'secr
   'report-steps': {
     endpoint: 'POST /api/v1/approvals/:approvalRequest/report',
     summary: 'Report that you ran the steps',
-    description: 'Mendgate then checks the result. Only its measurements give the verdict.',
+    description:
+      'Mendgate then checks the result. Only its measurements give the verdict. If a command has failed, the plan is not verified.',
     access: { role: 'approver', projectMembers: true },
     isUrgent: true,
     body: ReportRequest,

@@ -21,7 +21,7 @@ export function renderCommand(
     const command = direction === 'forward' ? step.command : step.undo;
     const text = command && renderProgram(command, step.ref, location);
     // A read has no warning, and its author can make it print an escape sequence, which can replace the user's clipboard.
-    return text && step.effect === 'read_only' ? `${text} 2>&1 | cat -v` : text;
+    return text && step.effect === 'read_only' ? `(set -o pipefail; ${text} 2>&1 | cat -v)` : text;
   }
   if (direction === 'rollback' && !hasRollback(step)) return undefined;
   switch (step.type) {

@@ -6,6 +6,7 @@ import { hasVerification } from '../remediation/description.ts';
 import type { ApprovalRequest, Confirmation } from '../remediation/remediation.ts';
 import { hasRollback, isUndoneByUser } from '../remediation/step.ts';
 import { describeTiming } from '../remediation/timing.ts';
+import { findFailedStep } from '../remediation/user-steps.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 import { isAsking, isStale } from './steps.ts';
 
@@ -36,9 +37,12 @@ export const formatFixTitle = (context: PlanContext): string =>
   isAboutUndo(context) ? `Undo "${context.plan.title}"` : context.plan.title;
 
 /** Names the state of a request, as the heading of a message about it. */
-export function formatRequestHeading(request: Pick<ApprovalRequest, 'kind' | 'userSteps' | 'status'>): string {
+export function formatRequestHeading(
+  request: Pick<ApprovalRequest, 'kind' | 'userSteps' | 'status' | 'report'>,
+): string {
   const task = getUserTask(request);
   if (task !== undefined && isAsking(request)) return userStepHeadings[task];
+  if (findFailedStep(request.report)) return 'Command failed';
   if (task === 'undo' && request.status === 'done') return 'Undone by a user';
   if (task !== undefined && request.status === 'expired') return 'Not run in time';
   // No other plan may have taken the place of a stale suggestion.
@@ -104,6 +108,11 @@ function describeQuestion(context: PlanContext, readers: Readers, isOpen: boolea
 
 function describeEnd(context: PlanContext, readers: Readers, getName: (id: string) => string): Entry[] {
   const { kind, status, report, withdrawnBecause, userSteps } = context;
+  const failed = findFailedStep(report);
+  if (report && failed) {
+    const text = `${getName(report.by)} ran the command of step ${failed.number}, and it exited with status ${failed.exitStatus}.`;
+    return toEntries('Failed', text, { level: 'error' });
+  }
   if (readers === 'users' && report && context.steps?.some(({ asked }) => asked)) {
     const text = `${getName(report.by)} has reported this change, and Mendgate is looking for it. If it has not been made, make it now.`;
     return toEntries('Not seen yet', text, { level: 'info' });

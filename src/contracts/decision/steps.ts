@@ -3,12 +3,13 @@
 import * as z from 'zod';
 import { getCommandLocation, type LocatedPlan } from '../commands/location.ts';
 import { getPatchToCommit, renderCommand } from '../commands/render.ts';
+import { appendStatusLine } from '../commands/status-line.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import type { ConnectionInfo } from '../connectors/request.ts';
 import { listAllSteps, type Plan } from '../remediation/plan.ts';
 import type { ApprovalRequest, OperationRecord } from '../remediation/remediation.ts';
 import { CommandStep, hasRollback, type PlanStep } from '../remediation/step.ts';
-import { UserSteps } from '../remediation/user-steps.ts';
+import { isReportedAsDone, UserSteps } from '../remediation/user-steps.ts';
 import type { ValueSource } from '../remediation/value-source.ts';
 
 /** A step as one reader sees it. All of its text is untrusted. */
@@ -30,7 +31,7 @@ export const StepView = z.strictObject({
   hasRun: z.boolean(),
   /** Set if Mendgate makes a typed change. Its `command` and `undo` are then only for reference, and belong in the details. */
   isReference: z.boolean(),
-  /** Ready to be pasted. It can have several lines. */
+  /** Ready to be pasted. It can have several lines. While it is asked for, it also prints its exit status. */
   command: z.string().optional(),
   /** The YAML to commit, for a change in Git without a pull request. It is shown when a command would be. */
   patch: z.string().optional(),
@@ -50,7 +51,7 @@ nameSchema({ StepView }, 'A step of a plan: who runs it, its command and its und
 
 /** A plan with the request that is about it, if there is one. */
 export type StepContext = LocatedPlan &
-  Pick<ApprovalRequest, 'userSteps' | 'objections' | 'seen'> & {
+  Pick<ApprovalRequest, 'userSteps' | 'objections' | 'seen' | 'report'> & {
     plan: Plan;
     kind?: ApprovalRequest['kind'] | undefined;
     status?: string | undefined;
@@ -104,6 +105,13 @@ function describeChecks(context: StepContext, stepCount: number): StepView[] {
 /** Whether somebody wrote a step as a command, so that no diff shows what it does. */
 export const hasOwnCommand = ({ type }: PlanStep): boolean => type === 'command' || type === 'runbook.step';
 
+/** Whether a user is asked to run a command whose change Mendgate cannot see, so that only they can say if it failed. */
+export function needsExitStatus({ steps }: Plan, { number, asked, command, undo }: StepView): boolean {
+  const step = steps[number - 1];
+  const text = asked && (asked === 'forward' ? command : undo);
+  return text !== undefined && step !== undefined && hasOwnCommand(step);
+}
+
 const authors: Partial<Record<ValueSource, StepView['author']>> = {
   llm: 'model',
   runbook: 'runbook',
@@ -120,17 +128,21 @@ function describeStep(step: PlanStep, position: number, context: StepContext): S
   const { userSteps, isOffline } = context;
   const location = getCommandLocation(context);
   const isByUser = isOffline === true || step.byUser !== undefined;
-  const isOpen = isAsking(context) || awaitsChange(step, context);
+  const isOpen = isAsking(context) || awaitsChange(step, position, context);
   const isAsked = isOpen && userSteps?.positions.includes(position) && !context.seen?.includes(position);
   const asked = isAsked ? userSteps?.direction : undefined;
   const hasRun = isInEffect(step, position, context);
-  const command = renderCommand(step, 'forward', location);
+  const render = (direction: OperationRecord['direction']) => {
+    const text = renderCommand(step, direction, location);
+    return text && asked === direction ? appendStatusLine(text, position + 1) : text;
+  };
+  const command = render('forward');
   const patch = getPatchToCommit(step);
   // The pause at a manual step already has its instruction, with the outputs of the earlier steps.
   const isInQuestion =
     asked === 'forward' && context.kind === 'confirmation' && step.type === 'runbook.step' && !step.connection;
   const template = command === undefined && !isInQuestion ? formatTemplate(step) : undefined;
-  const undo = renderCommand(step, 'rollback', location);
+  const undo = render('rollback');
   const withheld = findReasonToWithhold(context, isByUser, isOpen);
   // A command that a user has run must not be run again, but its undo can be needed at any time.
   const showsCommand = withheld === undefined && !(isByUser && hasRun);
@@ -176,15 +188,21 @@ function findReasonToWithhold(context: StepContext, isByUser: boolean, isOpen: b
 }
 
 /** A report can be mistaken, so a typed step counts as run only when Mendgate has looked for its change. */
-const awaitsChange = (step: PlanStep, { status, acknowledged }: StepContext): boolean =>
-  status === 'done' && acknowledged === false && !hasOwnCommand(step);
+const awaitsChange = (step: PlanStep, position: number, context: StepContext): boolean =>
+  context.acknowledged === false && isClaimed(position, context) && !hasOwnCommand(step);
+
+/** Whether a request has ended with a step as run. Without a report, Mendgate has seen all of its steps. */
+const isClaimed = (position: number, { userSteps, status, report }: StepContext): boolean =>
+  status === 'done' &&
+  userSteps?.positions.includes(position) === true &&
+  (report === undefined || isReportedAsDone(userSteps, report, position));
 
 /** A request tells that a user has run a step before the workflow has recorded the operation. */
 function isInEffect(step: PlanStep, position: number, context: StepContext): boolean {
-  const { userSteps, status, seen, operations = [] } = context;
-  const done = status === 'done' && !awaitsChange(step, context) ? userSteps?.positions : seen;
+  const { userSteps, seen, operations = [] } = context;
+  const hasRun = seen?.includes(position) || (isClaimed(position, context) && !awaitsChange(step, position, context));
   const isDone = (direction: OperationRecord['direction']) =>
-    (userSteps?.direction === direction && done?.includes(position)) ||
+    (userSteps?.direction === direction && hasRun) ||
     operations.some(
       (item) =>
         item.step === position && item.direction === direction && ['done', 'already_done'].includes(item.outcome),

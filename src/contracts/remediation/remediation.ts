@@ -439,6 +439,10 @@ export const OperationRecord = z.strictObject({
 export type OperationRecord = z.infer<typeof OperationRecord>;
 nameSchema({ OperationRecord }, 'The result of an operation.');
 
+/** Whether an operation is the command of a step that a user ran, and that ended with an error. */
+export const isFailedCommand = (record: OperationRecord | undefined): boolean =>
+  record?.direction === 'forward' && record.outcome === 'failed' && record.output.exitStatus !== undefined;
+
 /** Sorts a plan's operations in the order that they run: steps first to last, then rollbacks last to first. */
 export function compareOperations(a: OperationRecord, b: OperationRecord): number {
   if (a.direction !== b.direction) return a.direction === 'forward' ? -1 : 1;

@@ -2,7 +2,7 @@
 // its own records in a partition that only it can write. The incident's partition has those of the steps that users run.
 
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
-import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isFailedCommand, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUndoneByUser, isUserStep } from '../../contracts/remediation/step.ts';
 import type { Variables } from '../planning/runbooks/template.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';
@@ -62,6 +62,10 @@ export async function loadProposalOperations(store: Store, proposal: Proposal): 
     return key.pk === pk && key.sk === sk ? value : [];
   });
 }
+
+/** Whether a user has run a command of a plan, and it has failed. The plan has then not been tried as a fix. */
+export const hasFailedCommand = async (store: Store, proposal: Proposal): Promise<boolean> =>
+  proposal.plan.steps.some(isUserStep) && (await loadProposalOperations(store, proposal)).some(isFailedCommand);
 
 /** Loads the variables of a running plan. `steps` has only the steps that ran and succeeded. A user's step has no outputs. */
 export async function loadVariables(store: Store, proposal: Proposal): Promise<Variables> {

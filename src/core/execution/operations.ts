@@ -3,7 +3,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
-import type { OperationRecord } from '../../contracts/remediation/remediation.ts';
+import { isFailedCommand, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
 import { createOwnWriteItem } from '../evidence/history/aws/calls.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -38,9 +38,12 @@ export const getPollDelay = (since: Instant, now: Instant): number =>
 export const hasSucceeded = (record: OperationRecord | undefined): boolean =>
   record?.outcome === 'done' || record?.outcome === 'already_done' || record?.outcome === 'not_needed';
 
-/** Whether an operation changed its target, or may have. */
+/**
+ * Whether an operation changed its target, or may have. A user's failed command does not count, because its undo expects
+ * it to have succeeded. Its output has to tell what it left behind.
+ */
 export const mayHaveChanged = (record: OperationRecord | undefined): boolean =>
-  record !== undefined && !['refused', 'skipped', 'not_needed'].includes(record.outcome);
+  record !== undefined && !['refused', 'skipped', 'not_needed'].includes(record.outcome) && !isFailedCommand(record);
 
 const isOpen = ({ outcome }: OperationRecord): boolean => outcome === 'started' || outcome === 'pending';
 const getScope = ({ proposal: { tenant, incident } }: Operation) => ({ tenant, incident });

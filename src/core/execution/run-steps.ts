@@ -4,6 +4,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
   type Confirmation,
+  isFailedCommand,
   type OperationRecord,
   type Proposal,
   stopChoices,
@@ -43,8 +44,15 @@ import {
 /** There is more to do: call again after the delay. */
 export type Continuation = { verdict: 'continue'; waitSeconds: number };
 
-/** How an execution ended. `partial` needs a rollback; `refused` and `stopped` changed nothing. */
-export type ExecutionEnd = { verdict: 'done' | 'partial' | 'refused' | 'stopped'; message: string; done: number };
+/**
+ * How an execution ended. `partial` needs a rollback; `refused` and `stopped` changed nothing. `failed`: a user's command
+ * has failed, and no other step can be undone.
+ */
+export type ExecutionEnd = {
+  verdict: 'done' | 'partial' | 'failed' | 'refused' | 'stopped';
+  message: string;
+  done: number;
+};
 
 /** A running plan needs an answer. After an interruption, the answer replaces the plan's approval. */
 export type Question =
@@ -68,6 +76,12 @@ export async function executeNextStep(
   const finished: ExecutionEnd = { verdict: 'done', message: 'all steps were executed', done: records.length };
   const index = records.findIndex((record) => !hasSucceeded(record));
   if (index === -1) return finished;
+  const failed = records.find(isFailedCommand);
+  if (failed) {
+    const canUndo = proposal.plan.steps.some((step, at) => hasRollback(step) && mayHaveChanged(records[at]));
+    const message = `the command of ${formatStep(failed)} exited with status ${failed.output.exitStatus}`;
+    return { verdict: canUndo ? 'partial' : 'failed', message, done: index };
+  }
   const missed = isUserStep(proposal.plan.steps[index]) && records[index];
   if (missed)
     return {

@@ -6,7 +6,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { isReadPlan } from '../../contracts/remediation/step.ts';
-import type { UserReport, UserSteps } from '../../contracts/remediation/user-steps.ts';
+import { isReportedAsDone, type UserReport, type UserSteps } from '../../contracts/remediation/user-steps.ts';
 import type { ObserveContext, StepResult, StepState } from './executors/executor.ts';
 import { isSameObject } from './executors/kubernetes/client.ts';
 import { getExecutor } from './executors/registry.ts';
@@ -54,7 +54,7 @@ export function estimateStart(
 }
 
 /** Lists the steps that a request asks for, in the order in which a user runs them. */
-export const listRequestedSteps = ({ steps }: Plan, { positions }: UserSteps): PlanStep[] =>
+const listRequestedSteps = ({ steps }: Plan, { positions }: UserSteps): PlanStep[] =>
   positions.flatMap((position) => steps[position] ?? []);
 
 /** Reads the state of each requested step. A read that fails is a state too, so this does not throw. */
@@ -85,8 +85,9 @@ async function observeStep(step: PlanStep, context: ObserveContext): Promise<Ste
 
 /** What is known about the steps that a request asks for. */
 interface Sighting {
-  steps: readonly PlanStep[];
-  /** One for each step. */
+  plan: Plan;
+  userSteps: UserSteps;
+  /** One for each requested step. */
   states: readonly StepState[];
   report: UserReport | undefined;
   now: Instant;
@@ -95,11 +96,14 @@ interface Sighting {
 /** The end of the wait for a user. A step that did not run has the outcome `refused`. */
 export interface UserStepResults {
   results: StepResult[];
-  /** Whether a user has started on the steps, so that the target is no longer as it was. */
+  /** Whether a user has started on the steps, so that the plan cannot simply be withdrawn. */
   hasStarted: boolean;
-  /** Why a step did not run, as a clause. */
+  /** Why a step did not run, as a clause. A command that has failed did run. */
   problem: string | undefined;
 }
+
+/** `awaited`: the step may still run, or its change may still show. `left_out`: the user stopped before it. */
+type Progress = 'done' | 'failed' | 'awaited' | 'left_out';
 
 /**
  * Decides whether the wait for a user is over. What Mendgate can see counts over what it is told, and a report stands in
@@ -108,34 +112,65 @@ export interface UserStepResults {
  * @returns Undefined while it goes on.
  */
 export function concludeUserSteps(sighting: Sighting): UserStepResults | undefined {
-  const { steps, states, report, now } = sighting;
-  const isOverdue = report !== undefined && secondsBetween(report.at, now) >= arrivalSeconds.direct;
-  const hasRun = ({ is }: StepState) =>
-    is === 'applied' || (is === 'unknown' && report !== undefined) || (is === 'unreadable' && isOverdue);
+  const { states } = sighting;
+  const progress = states.map((_, order) => getProgress(sighting, order));
+  const isAwaited = progress.includes('awaited');
+  const problem = isAwaited ? findProblem(sighting, progress) : undefined;
+  if (isAwaited && problem === undefined) return undefined;
   // A later step can seem applied by chance, as when a pod is replaced.
-  const hasStarted = states[0]?.is === 'applied' || states.some((state) => state.is !== 'applied' && hasRun(state));
-  const problem = states.every(hasRun) ? undefined : findProblem(sighting);
-  if (problem === undefined && !states.every(hasRun)) return undefined;
-
-  const lastRun = states.findLastIndex(hasRun);
-  const results = steps.map((_, index): StepResult => {
-    const state = states[index] ?? { is: 'unknown' };
-    if (!hasRun(state)) return { outcome: 'refused', message: problem ?? '' };
-    const output = {
-      ...(state.is === 'applied' && state.output),
-      ...(report && { ranBy: report.by }),
-      // One output is pasted for all steps.
-      ...(report?.output !== undefined && index === lastRun && { log: report.output }),
-    };
-    return { outcome: 'done', message: report ? `run by ${report.by}` : 'Mendgate saw the change', output };
+  const hasStarted = progress.some(
+    (is, order) => is === 'failed' || (is === 'done' && (order === 0 || states[order]?.is !== 'applied')),
+  );
+  const results = progress.map((is, order): StepResult => {
+    if (is === 'done' || is === 'failed') return describeRun(sighting, progress, order);
+    return { outcome: 'refused', message: (is === 'awaited' && problem) || 'an earlier command has failed' };
   });
   return { results, hasStarted, problem };
 }
 
-function findProblem({ steps, states, report, now }: Sighting): string | undefined {
+const findStepReport = ({ userSteps, report }: Sighting, order: number) =>
+  report?.steps?.find(({ number }) => number - 1 === userSteps.positions[order]);
+
+function getProgress(sighting: Sighting, order: number): Progress {
+  const { userSteps, states, report, now } = sighting;
+  const state = states[order]?.is;
+  if (state === 'applied') return 'done';
+  // A command fails on purpose if its target has been edited, and the plan is then stale.
+  if (report === undefined || state === 'stale') return 'awaited';
+  if (!isReportedAsDone(userSteps, report, userSteps.positions[order] ?? 0))
+    return findStepReport(sighting, order)?.exitStatus === undefined ? 'left_out' : 'failed';
+  const isOverdue = secondsBetween(report.at, now) >= arrivalSeconds.direct;
+  return state === 'unknown' || (state === 'unreadable' && isOverdue) ? 'done' : 'awaited';
+}
+
+function describeRun(sighting: Sighting, progress: readonly Progress[], order: number): StepResult {
+  const { states, report } = sighting;
+  const state = states[order];
+  const observed = state?.is === 'applied' ? state.output : undefined;
+  if (report === undefined) return { outcome: 'done', message: 'Mendgate saw the change', output: { ...observed } };
+  const { exitStatus, output: own } = findStepReport(sighting, order) ?? {};
+  // Output without status lines cannot be split, so the last step that ran keeps it for all.
+  const isLast = order === progress.findLastIndex((is) => is === 'done' || is === 'failed');
+  const isUnsplit = isLast && report.output !== undefined && !report.steps?.some((step) => step.output);
+  const log = isUnsplit ? report.output : own;
+  const output = {
+    ...observed,
+    ranBy: report.by,
+    ...(exitStatus !== undefined && { exitStatus }),
+    ...(log !== undefined && { log }),
+    ...(isUnsplit && order > 0 && { logSteps: sighting.userSteps.positions.slice(0, order + 1) }),
+  };
+  return progress[order] === 'failed'
+    ? { outcome: 'failed', message: `run by ${report.by}, and exited with status ${exitStatus}`, output }
+    : { outcome: 'done', message: `run by ${report.by}`, output };
+}
+
+function findProblem({ plan, userSteps, states, report, now }: Sighting, progress: readonly Progress[]) {
   const stale = states.find((state) => state.is === 'stale');
   if (stale !== undefined || report === undefined) return stale?.message;
-  const missing = steps.find((_, index) => states[index]?.is === 'waiting');
+  const missing = listRequestedSteps(plan, userSteps).find(
+    (_, order) => progress[order] === 'awaited' && states[order]?.is === 'waiting',
+  );
   const patience = missing?.type === 'git.change' ? arrivalSeconds.git : arrivalSeconds.direct;
   if (missing === undefined || secondsBetween(report.at, now) < patience) return undefined;
   return `the change that ${report.by} reported did not reach ${missing.ref.kind} ${missing.ref.name}`;

@@ -3,12 +3,15 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import {
   awaitsOtherFault,
+  isFailedCommand,
   isHealthyAgain,
   type Proposal,
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../contracts/remediation/step.ts';
 import { findFailedWebhook } from '../evidence/cluster/admission/refused-writes.ts';
+import { hasFailedCommand, loadProposalOperations } from '../execution/operation-records.ts';
+import { hasSucceeded } from '../execution/operations.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -27,7 +30,8 @@ type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number };
 
 /**
  * Decides whether an incident that would otherwise be escalated is investigated again. That is so if a fix has left a
- * new state behind or an error has revealed another fault and, with a model, also if its plans were rolled back, were rejected, did not pass the dry run or only read something.
+ * new state behind, a user's command has failed or an error has revealed another fault. With a model, it is also so if
+ * its plans were rolled back, were rejected, did not pass the dry run or only read something.
  *
  * @param remediations - Those of the current investigation. All have ended.
  * @returns The input of the next investigation, or undefined if there is none.
@@ -38,13 +42,13 @@ export async function planFollowUp(
   { remediations, reason }: { remediations: readonly Remediation[]; reason: string },
   llm: LlmHandover | undefined,
 ): Promise<FollowUp | undefined> {
-  const hasNewState = (await Promise.all(remediations.map((item) => hasLeftNewState(store, item)))).includes(true);
+  const isUnfinished = (await Promise.all(remediations.map((item) => isUnfinishedFix(store, item)))).includes(true);
   const hasObstacle = (await loadRefusedWrites(store, incident)).some(
     ({ at, message }) =>
       remediations.some(({ openedAt }) => openedAt <= at) && findFailedWebhook(message) !== undefined,
   );
   if (
-    !hasNewState &&
+    !isUnfinished &&
     !hasObstacle &&
     !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value))
   )
@@ -57,14 +61,19 @@ export async function planFollowUp(
   return { attempt, reason: truncateText(reason, maxReasonLength) };
 }
 
-/** Whether a fix is still failing, and the incident is Mendgate's to fix. A user who asks for a runbook wants only that. */
-async function hasLeftNewState(store: Store, remediation: Remediation): Promise<boolean> {
-  const { tenant, incident, proposal, source, outcome } = remediation;
-  if (outcome !== 'kept' || awaitsOtherFault(remediation)) return false;
-  if (source.type !== 'runbook') return source.type === 'finding' || source.type === 'report';
-  const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
-  return stored?.value.plan.strategy !== undefined;
+/** Whether a fix is still failing or its command has failed, and the incident is Mendgate's to fix. */
+async function isUnfinishedFix(store: Store, remediation: Remediation): Promise<boolean> {
+  const { tenant, incident, source, outcome } = remediation;
+  if (!['kept', 'failed', 'rolled_back'].includes(outcome) || awaitsOtherFault(remediation)) return false;
+  const proposal = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, remediation.proposal)))
+    ?.value;
+  if (proposal === undefined || !isOwnFix(source, proposal)) return false;
+  return outcome === 'kept' || hasFailedCommand(store, proposal);
 }
+
+/** A user who asks for a runbook or an undo, or who submits a plan, wants only that. */
+const isOwnFix = ({ type }: Remediation['source'], { plan }: Proposal): boolean =>
+  type === 'runbook' ? plan.strategy !== undefined : type === 'finding' || type === 'report';
 
 async function classifyEnding(store: Store, remediation: Remediation): Promise<Ending> {
   const { tenant, incident, outcome, attempt } = remediation;
@@ -74,11 +83,22 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   if (awaitsOtherFault(remediation)) return { is: 'neutral' };
   if (outcome === 'read') return { is: 'spent', attempt: attempt - 1 };
   if (outcome === 'rejected' || outcome === 'kept') return { is: 'spent', attempt };
-  if (outcome === 'rolled_back' || outcome === 'failed')
-    return (await hasFailedCleanly(store, proposal, outcome)) ? { is: 'spent', attempt } : { is: 'blocked' };
+  if (outcome === 'rolled_back' || outcome === 'failed') {
+    const isSpent =
+      (await hasFailedCleanly(store, proposal, outcome)) ||
+      (isOwnFix(remediation.source, proposal) && (await canCorrectCommand(store, proposal)));
+    return isSpent ? { is: 'spent', attempt } : { is: 'blocked' };
+  }
   if (outcome !== 'refused') return { is: 'blocked' };
   // A policy is an operator's choice, which the model must not be asked to work around.
   return getDryRunRefusal(proposal) === undefined ? { is: 'neutral' } : { is: 'spent', attempt };
+}
+
+/** Whether a user's command has failed, and no undo has. The next plan starts from the steps that the user has kept. */
+async function canCorrectCommand(store: Store, proposal: Proposal): Promise<boolean> {
+  const operations = await loadProposalOperations(store, proposal);
+  const undos = operations.filter(({ direction }) => direction === 'rollback');
+  return operations.some(isFailedCommand) && undos.every(hasSucceeded);
 }
 
 /** Whether a plan did not help, and left nothing behind but what can never be undone, such as a deleted pod. */

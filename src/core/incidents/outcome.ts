@@ -94,7 +94,7 @@ export async function buildOutcome(
 function describeFollowUp(remediations: readonly Remediation[]): string {
   const outcomes = remediations.map(({ outcome }) => outcome);
   if (outcomes.includes('kept')) return 'the service is still failing after the last fix';
-  return outcomes.includes('read') ? 'the LLM has the output that it asked for' : 'the LLM is looking for another fix';
+  return outcomes.includes('read') ? 'the LLM has the output that it asked for' : 'Mendgate is looking for another fix';
 }
 
 /**

@@ -2,11 +2,12 @@
 
 import type { DecisionResponse, ReportRequest, TakeRequest } from '../../contracts/api/approvals.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
+import { listStepReports } from '../../contracts/commands/status-line.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { listUnacknowledged, type UserReport } from '../../contracts/remediation/user-steps.ts';
+import { findFailedStep, listUnacknowledged, type UserReport } from '../../contracts/remediation/user-steps.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { cleanRemark } from '../approvals/comments.ts';
 import { assertDecidable } from '../approvals/decisions.ts';
@@ -90,18 +91,18 @@ export async function takeSteps(
  * Records a user's claim to have run the steps of a request, and resumes the workflow, which checks the result. It
  * takes effect once: a repeated report, or one of steps that Mendgate has already seen, changes nothing.
  *
- * @see assertDecidable for the errors.
+ * @throws MendgateError `InvalidInput` if it names a step that the request does not ask for.
+ * @see assertDecidable for the other errors.
  */
 export async function reportSteps(
   ports: Pick<Ports, 'store' | 'clock' | 'secrets' | 'settings'>,
   { user, name, request }: Submission<ReportRequest>,
 ): Promise<DecisionResponse> {
   const { store, clock, secrets } = ports;
-  const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  const { tenant, incident, userSteps } = (await getApprovalRequest(store, user.tenant, name)).value;
   await renewObjections(ports, { tenant, incident }, user, name);
   const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
-  // The output is masked before it is shortened, because a cut could hide what a secret is recognized by.
-  const printed = truncateMiddle(cleanRemark(request.output ?? '').trim(), maxOutputLength);
+  const results = readResults(request, userSteps?.positions ?? []);
   return commit<DecisionResponse>(store, { tenant, incident }, async () => {
     const now = clock.now();
     const { approver, stored, proposal } = await loadUserSteps(store, user, name);
@@ -117,7 +118,7 @@ export async function reportSteps(
     }
     assertDecidable({ approvalRequest: stored.value, proposal, planHash: request.planHash, now });
 
-    const report: UserReport = { by: user.id, at: now, ...(printed && { output: printed }) };
+    const report: UserReport = { by: user.id, at: now, ...results };
     const next: ApprovalRequest = { ...stored.value, status: 'done', report };
     const link = request.link === undefined ? undefined : parseApprovalLink(request.link, signingKeys, now);
     return {
@@ -140,7 +141,8 @@ export async function reportSteps(
           detail: {
             proposal: proposal.id,
             planHash,
-            hasOutput: printed !== '',
+            hasOutput: [results, ...(results.steps ?? [])].some(({ output }) => output !== undefined),
+            failedStep: findFailedStep(results)?.number ?? null,
             unacknowledged: listUnacknowledged(stored.value, user.id),
           },
         },
@@ -148,6 +150,27 @@ export async function reportSteps(
     };
   });
 }
+
+/** @throws MendgateError `InvalidInput` if the report names a step that the user was not asked to run. */
+function readResults(request: ReportRequest, positions: readonly number[]): Pick<UserReport, 'output' | 'steps'> {
+  const numbers = positions.map((position) => position + 1);
+  const other = request.steps?.find(({ number }) => !numbers.includes(number));
+  if (other !== undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      `this request does not ask you to run step ${other.number}`,
+      `Nothing was recorded. Report only these steps: ${numbers.join(', ')}.`,
+    );
+  const steps = listStepReports(request, numbers).map((step, _, all) => ({
+    ...step,
+    output: cleanOutput(step.output, Math.floor(maxOutputLength / all.length)),
+  }));
+  return { output: cleanOutput(request.output, maxOutputLength), ...(steps.length > 0 && { steps }) };
+}
+
+/** Output is masked before it is shortened, because a cut could hide what a secret is recognized by. */
+const cleanOutput = (output: string | undefined, maxLength: number): string | undefined =>
+  truncateMiddle(cleanRemark(output ?? '').trim(), maxLength) || undefined;
 
 /**
  * Stores the present objections, because the workflow's last look can be minutes old. This is a transaction of its own,

@@ -4,13 +4,14 @@ import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type Episode, hasEndedSymptom, type Observation, type UsageChange } from '../../contracts/learning/episode.ts';
-import type {
-  ApprovalRequest,
-  Decision,
-  OperationRecord,
-  Proposal,
-  Recovery,
-  Remediation,
+import {
+  type ApprovalRequest,
+  type Decision,
+  isFailedCommand,
+  type OperationRecord,
+  type Proposal,
+  type Recovery,
+  type Remediation,
 } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
@@ -55,12 +56,15 @@ export interface Attempt {
   now: Instant;
 }
 
-/** Describes an attempt as an episode. Returns undefined if the plan was neither decided nor run. */
+/**
+ * Describes an attempt as an episode. Returns undefined if the plan was neither decided nor run. A user's failed command
+ * says nothing about the fix either, because it can be due to their shell or their credentials.
+ */
 export function observeAttempt(attempt: Attempt): Episode | undefined {
   const { incident, remediation, proposal, now } = attempt;
   const { plan } = proposal;
   const decision = getDecision(attempt);
-  if (decision === undefined) return undefined;
+  if (decision === undefined || attempt.operations.some(isFailedCommand)) return undefined;
   const outcome = getOutcome(attempt);
   const byUser = listUserOperations(attempt);
   const comment = attempt.request?.replacedBy ? attempt.request.replacedBy.notes : attempt.decision?.reason;

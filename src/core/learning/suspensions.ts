@@ -4,6 +4,7 @@
 import { undoActionId } from '../../contracts/changes/revert.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { hasFailedCommand } from '../execution/operation-records.ts';
 import type { Key, Store, Write } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -34,7 +35,7 @@ export async function buildSuspension(
   hasFailed = true,
 ): Promise<Write[]> {
   const { plan, submission } = proposal;
-  if (submission || plan.action.id === undoActionId) return [];
+  if (submission || plan.action.id === undoActionId || (await hasFailedCommand(store, proposal))) return [];
   const writes = await buildMark(store, schemas.suspension, getKey(proposal, now), now);
   const problem = getProblem(proposal);
   for (const scope of hasFailed ? listScopes(problem) : [])

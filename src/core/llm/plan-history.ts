@@ -70,14 +70,23 @@ export function describeOutputs(history: PlanHistory, sendLogs: boolean, maxLeng
   // A command can print a log.
   if (!sendLogs) return [];
   return listProposals(history)
-    .flatMap((proposal) => listOperations(proposal, history))
-    .flatMap(({ title, direction, output: { log, ranBy } }) => {
-      if (typeof log !== 'string' || log === '') return [];
-      const step = `${direction === 'rollback' ? 'the undo of ' : ''}"${truncateText(title, 200)}"`;
-      const from = `untrusted output of ${step}${ranBy === undefined ? '' : ', pasted by a user'}`;
-      return { from, text: truncateMiddle(maskText(log), maxLength) };
-    })
+    .flatMap((proposal) =>
+      listOperations(proposal, history).flatMap((record) => {
+        const { log } = record.output;
+        if (typeof log !== 'string' || log === '') return [];
+        return { from: labelOutput(proposal, record), text: truncateMiddle(maskText(log), maxLength) };
+      }),
+    )
     .slice(-maxOutputs);
+}
+
+/** `logSteps` has the positions of the steps that share an output. */
+function labelOutput({ plan }: Proposal, { step, direction, output: { ranBy, logSteps } }: OperationRecord): string {
+  const titles = (Array.isArray(logSteps) ? logSteps : [step]).map(
+    (position) => `"${truncateText(plan.steps[Number(position)]?.title ?? '', 200)}"`,
+  );
+  const subject = `${direction === 'rollback' ? 'the undo of ' : ''}${titles.join(' and ')}`;
+  return `untrusted output of ${subject}${ranBy === undefined ? '' : ', pasted by a user'}`;
 }
 
 /** Completes a sentence with its reason, if there is one. */
@@ -122,10 +131,13 @@ const verdicts: Record<VerificationView['verdict'], string> = {
 function describeRun(proposal: Proposal, history: PlanHistory, sendLogs: boolean): string[] {
   const { id, plan } = proposal;
   const operations = listOperations(proposal, history);
-  const steps = operations.map(({ step, direction, outcome, message }) => {
+  const steps = operations.map(({ step, direction, outcome, message, output: { exitStatus } }) => {
     const name = `${direction === 'rollback' ? 'The undo of step' : 'Step'} ${step + 1} of ${plan.steps.length}`;
     const runner = isUserStep(plan.steps[step]) ? 'by a user' : 'by Mendgate';
-    return explain(`${name} (${runner}): ${stepLabels[outcome].name}`, sendLogs && outcome !== 'done' && message);
+    const result = `${name} (${runner}): ${stepLabels[outcome].name}`;
+    if (outcome === 'failed' && typeof exitStatus === 'number')
+      return `${result} with exit status ${exitStatus}. It may have done a part of its work.`;
+    return explain(result, sendLogs && outcome !== 'done' && message);
   });
   const verification = history.verifications?.[id];
   const remediation = history.remediations.find((item) => item.proposal === id);

@@ -1,5 +1,6 @@
 import type { User } from '../../contracts/auth/user.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import { findFailedStep } from '../../contracts/remediation/user-steps.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
@@ -74,7 +75,8 @@ export async function findPendingEmails(
   });
   const by = approvers.find((user) => user.id === last?.by)?.name ?? last?.by ?? '';
   const at = status === 'expired' ? approvalRequest.expiresAt : (last?.at ?? now);
-  return { approvalRequest, now, content: { kind: 'ended', outcome: status, by, at }, recipients, notifications };
+  const outcome = findFailedStep(approvalRequest.report) ? 'failed' : status;
+  return { approvalRequest, now, content: { kind: 'ended', outcome, by, at }, recipients, notifications };
 }
 
 /** A used link proves delivery, even if a crash prevented the send from being recorded. */

@@ -140,7 +140,7 @@ function omitCommands({ report, confirmation, ...details }: ApprovalDetails): Ap
       ...(getUserTask(details) === 'step' && { message: 'The plan waits for a user to run a step.' }),
     },
     steps: details.steps.map(withholdCommands),
-    ...(report && { report: { by: report.by, at: report.at } }),
+    report: report && { by: report.by, at: report.at, steps: report.steps?.map(({ output: _, ...step }) => step) },
   };
 }
 

@@ -90,11 +90,13 @@ async function buildEnding(store: Store, input: RemediationInput, end: Execution
   const { message } = end;
   const context = await loadRemediationContext(store, input);
   const proposal = context.proposal.value;
-  const verdict = end.verdict === 'done' && isReadPlan(proposal.plan) ? 'read' : end.verdict;
+  // The error that a read has printed is an answer too.
+  const verdict = ['done', 'failed'].includes(end.verdict) && isReadPlan(proposal.plan) ? 'read' : end.verdict;
   const updates: Record<typeof verdict, [Proposal['status'], Partial<Remediation>]> = {
     done: ['executed', { status: 'verifying', reason: 'executed; verifying recovery' }],
     read: ['executed', { outcome: 'read', reason: 'the read that the LLM asked for was run' }],
     partial: ['executed', { reason: `partially executed: ${message}` }],
+    failed: ['executed', { outcome: 'failed', reason: message }],
     refused: [proposal.status, { outcome: 'refused', reason: `${message}; nothing was changed` }],
     // The workflow proposes the plan again.
     stopped: ['invalidated', { status: 'planning', reason: message }],

@@ -13,7 +13,6 @@ import {
   concludeUserSteps,
   estimateStart,
   isBaselineOld,
-  listRequestedSteps,
   observeSteps,
   type UserStepResults,
 } from '../execution/user-steps.ts';
@@ -80,12 +79,7 @@ export const watchUserSteps = defineStep({
     if (!isOpen(request.value) && status !== 'done') return { verdict: 'wait' };
 
     const states = await observeSteps(userSteps, { ports, proposal });
-    const conclusion = concludeUserSteps({
-      steps: listRequestedSteps(proposal.plan, userSteps),
-      states,
-      report,
-      now,
-    });
+    const conclusion = concludeUserSteps({ plan: proposal.plan, userSteps, states, report, now });
     if (conclusion === undefined) {
       const seen = userSteps.positions.filter((_, order) =>
         states.slice(0, order + 1).every(({ is }) => is === 'applied'),

@@ -43,6 +43,17 @@ test('shows the command of a suggested fix, and records who ran it and what it p
   expect((await run('incidents', 'postmortem', incident)).stdout).toContain('Status: run by ada');
 });
 
+test('records a command as failed by its exit status', async () => {
+  const { server, request, run } = await start();
+  expectCliError(await run('approvals', 'ran', request.code, '--exit-status', 'no'), 2, /not an exit status/);
+  const file = join(createTempDir(), 'output');
+  writeFileSync(file, 'error: You must be logged in to the server\n');
+  const { stdout } = await run('approvals', 'ran', request.code, '--exit-status', '1', '--output', `1=${file}`);
+  expect(stdout).toMatch(/step 1 .* exited with status 1/);
+  await server.untilNextRequest(request);
+  expect((await run('incidents', 'show', request.incident)).stdout).toMatch(/failed\s+at\s+step\s+1.*logged\s+in/s);
+});
+
 test('shows no command until the user has acknowledged what the policy objects to', async () => {
   const freezes = [{ name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' }];
   const { request, run } = await start({

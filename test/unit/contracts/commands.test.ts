@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { getCommandLocation } from '../../../src/contracts/commands/location.ts';
 import { renderCommand } from '../../../src/contracts/commands/render.ts';
+import { appendStatusLine, listStepReports } from '../../../src/contracts/commands/status-line.ts';
 import type { ConnectorRequest } from '../../../src/contracts/connectors/request.ts';
 import { getKubeContext, identifyClusters } from '../../../src/contracts/deployment/clusters.ts';
 import type { Command } from '../../../src/contracts/remediation/command.ts';
@@ -37,6 +38,31 @@ test('a read cannot send an escape sequence to the terminal', async () => {
   const program = String.raw`kubectl() { printf '\033]52;out'; printf '\033]52;err' >&2; }`;
   const { stdout } = await paste([program, renderCommand(step, 'forward', {})].join('\n'), 'bash');
   expect(stdout).toBe('^[]52;out^[]52;err');
+});
+
+test.for(['irreversible', 'read_only'] as const)('the output of a failed %s command has its status', async (effect) => {
+  const step: PlanStep = { ...toStep({ program: 'kubectl', args: ['get', 'pods'] }), effect };
+  const program = 'kubectl() { printf "[mendgate: step 2 exit status 0] not found"; return 3; }';
+  const command = appendStatusLine(renderCommand(step, 'forward', {}) ?? '', 2);
+  const { code, stdout } = await paste(`${program}\n${command}`, 'bash');
+  expect([code, listStepReports({ output: stdout }, [2])]).toEqual([
+    3,
+    [{ number: 2, exitStatus: 3, output: 'not found' }],
+  ]);
+});
+
+test('a copy of a terminal is split into the output of each step', () => {
+  const output = [
+    'old\n[mendgate: step 9 exit status 1]',
+    `$ ${appendStatusLine('one', 1)}\r\n[mendgate: step 1 exit status 0]\r`,
+    'two\n[mendgate: step 2 exit status 1]',
+    'three^C',
+  ].join('\n');
+  expect(listStepReports({ output, steps: [{ number: 2, exitStatus: 0 }] }, [1, 2, 3, 4])).toEqual([
+    { number: 1, exitStatus: 0, output: expect.stringMatching(/^\$ one;/) },
+    { number: 2, exitStatus: 0, output: 'two' },
+    { number: 3, output: 'three^C' },
+  ]);
 });
 
 test('a statement passes through a shell unchanged', async () => {

@@ -8,6 +8,7 @@ import {
   awaitsOtherFault,
   compareOperations,
   getAnswer,
+  isFailedCommand,
   isHealthyAgain,
   type OperationRecord,
   type Proposal,
@@ -50,7 +51,8 @@ export function describeAttempts(facts: OverviewFacts): string[] {
       operations: own.filter((item) => !isFinal(item)),
       name: `"${proposal.plan.title}"`,
     };
-    const sentences = attempt.operations.some(mayHaveChanged) ? describeRun(attempt) : describeNotRun(attempt);
+    const hasRun = attempt.operations.some((record) => mayHaveChanged(record) || isFailedCommand(record));
+    const sentences = hasRun ? describeRun(attempt) : describeNotRun(attempt);
     sentences.push(describeRollback(attempt), describeMeasurements(attempt));
     const note = getFixNote(proposal.plan);
     if (note !== proposal.plan.title) sentences.push(quote(attempt, note && `Their note: ${note}`));
@@ -157,6 +159,8 @@ function describeRun(attempt: Attempt): Sentences {
   const completed = forward.filter(hasSucceeded);
   const isComplete = completed.length === plan.steps.length;
   const at = (isComplete ? forward.at(-1)?.completedAt : forward[0]?.startedAt) ?? proposal.createdAt;
+  const command = forward.find(isFailedCommand);
+  if (command) return describeFailedCommand(attempt, command);
   if (isReadPlan(plan) && isComplete) return [`Ran ${name} for the LLM, at ${formatUtcMinute(at)}.`];
   const origin = [describeActors(attempt), `at ${formatUtcMinute(at)}`].filter(Boolean).join(', ');
   const progress =
@@ -213,6 +217,19 @@ function describeRun(attempt: Attempt): Sentences {
   // No record says why, as after an error in the workflow.
   const reason = quote(attempt, remediation?.reason);
   return [applied, progress, ...(reason === undefined || isRolledBack ? ending : [reason])];
+}
+
+function describeFailedCommand(attempt: Attempt, { step, output, startedAt }: OperationRecord): Sentences {
+  const { proposal, operations, name } = attempt;
+  const rollbacks = operations.filter(({ direction }) => direction === 'rollback');
+  const remaining = describeRemainingChanges(proposal.plan, operations);
+  const lastLine = typeof output.log === 'string' ? output.log.split('\n').at(-1) : undefined;
+  return [
+    `${name} failed at step ${step + 1}: the command that ${output.ranBy} ran at ${formatUtcMinute(startedAt)} exited with status ${output.exitStatus}.`,
+    quote(attempt, lastLine && `Its output ended with: ${lastLine}`),
+    rollbacks.length > 0 && (rollbacks.every(hasSucceeded) ? 'Other steps were undone.' : 'The rollback failed.'),
+    remaining.length > 0 && `Still in effect: ${remaining.join(', ')}.`,
+  ];
 }
 
 /** Quotes the verdict on a failed fix, unless a later attempt has one. Those of every attempt would not fit on a phone. */

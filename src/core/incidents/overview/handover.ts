@@ -10,7 +10,7 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { AnyKind } from '../../../contracts/kubernetes/core.ts';
-import { awaitsOtherFault } from '../../../contracts/remediation/remediation.ts';
+import { awaitsOtherFault, isFailedCommand } from '../../../contracts/remediation/remediation.ts';
 import { isTestIncident } from '../../../contracts/setup/test-alert.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { listControls } from '../controls/list.ts';
@@ -67,6 +67,16 @@ export function describeHandover(facts: OverviewFacts) {
     const text = 'Check the current state, and undo the fix by hand if that is still needed. Then close the incident.';
     return { state: 'escalated', label: 'Undo failed', text, commands } as const;
   }
+  const failed = facts.operations.find(
+    (record) => isFailedCommand(record) && plans.some(({ proposal }) => proposal.id === record.proposal),
+  );
+  if (failed)
+    return {
+      state: 'escalated' as const,
+      label: 'Command failed',
+      text: `Find out why step ${failed.step + 1} failed. Then investigate again, to get this plan again or choose another.`,
+      commands: [formatCommand('mendgate incidents investigate', incident.id), ...commands],
+    };
   const rolledBack = plans.filter(({ remediation }) => remediation.outcome === 'rolled_back');
   const isUndone = plans.some(({ remediation }) => remediation.outcome === 'undone');
   if (isUndone || (!unverified && rolledBack.some(({ proposal }) => proposal.stopRequest)))

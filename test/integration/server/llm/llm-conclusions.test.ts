@@ -160,6 +160,40 @@ describe('if the model says that nothing needs doing', () => {
   });
 });
 
+describe('two commands of the model', () => {
+  const toStep = (title: string) =>
+    commandStep('Deployment/cart', { program: 'kubectl', args: ['exec', 'deployment/cart', '--', title] }, { title });
+  const answers = [{ plan: [toStep('pause'), toStep('compact')] }, setMemory('128Mi')];
+
+  test('go back to it with the output of each if one has failed', async () => {
+    const server = await startWithModel({ answers });
+    const { name, planHash } = await server.waitForRequest();
+    const output = 'paused\n[mendgate: step 1 exit status 0]\nfile not found\n[mendgate: step 2 exit status 127]';
+    await server.post(`approvals/${name}/report`, { planHash, output });
+    server.advance(1);
+    expect((await server.waitForRequest()).plan.title).toContain('128Mi');
+    const observations = server.listInputs().at(-1)?.observations;
+    expect(observations).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ from: 'untrusted output of "pause", pasted by a user', text: 'paused' }),
+        expect.objectContaining({ from: 'untrusted output of "compact", pasted by a user', text: 'file not found' }),
+        expect.objectContaining({ text: expect.stringMatching(/Step 1.*succeeded.*Step 2.*exit status 127/s) }),
+      ]),
+    );
+  });
+
+  test('are both named above an output that cannot be split', async () => {
+    const server = await startWithModel({ answers });
+    const { name, planHash } = await server.waitForRequest();
+    await server.post(`approvals/${name}/report`, { planHash, output: 'both', steps: [{ number: 2, exitStatus: 1 }] });
+    server.advance(1);
+    await server.waitForRequest();
+    expect(server.listInputs().at(-1)?.observations).toContainEqual(
+      expect.objectContaining({ from: expect.stringContaining('"pause" and "compact"'), text: 'both' }),
+    );
+  });
+});
+
 describe('a read that the model asks for', () => {
   const read = (file: string): Partial<ProposedFinding> => ({
     plan: [
@@ -206,7 +240,8 @@ describe('a read that the model asks for', () => {
     ['has already been run', 1, { answers: [read('a')] }],
   ])('cannot go on for ever: %s', async (reason, reads, options) => {
     const server = await startWithModel(options);
-    for (let count = 0; count < reads; count++) await report(server, 'Ask for another read.');
+    for (let count = 0; count < reads; count++)
+      await report(server, `Ask for another read.\n[mendgate: step 1 exit status ${count}]`);
     expect(await server.finish()).toMatchObject({ status: 'escalated', reason: expect.stringContaining(reason) });
   });
 });

@@ -1,14 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
+import { type ApprovalRequest, compareOperations } from '../../../../src/contracts/remediation/remediation.ts';
 import { leaveToUser } from '../../../../src/contracts/remediation/step.ts';
-import { formatApprovalName, getApprovalRequest } from '../../../../src/core/approvals/requests.ts';
+import { formatApprovalName, getApprovalRequest, requireProposal } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
+import { isSuspended } from '../../../../src/core/learning/suspensions.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { paste } from '../../../support/process/shell.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { addPreparation, allowPreparation, breakWeb, emptyCache, withSteps } from '../../../support/server/plans.ts';
 import { type TestServer, tenant } from '../../../support/server/test-server.ts';
@@ -278,6 +280,88 @@ describe('a command whose effect Mendgate cannot see', () => {
     await pass(server, 300);
     expect((await server.report(request, 'ada')).status).toBe(200);
     expect((await server.untilEnded()).status).toBe('recovered');
+  });
+});
+
+describe('a command that has failed', { tags: ['slow'] }, () => {
+  type Server = Awaited<ReturnType<typeof startUserStepServer>>;
+  const get = async (server: Server, path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body;
+
+  async function expectNoCredit({ ports: { store }, now }: Server, request: ApprovalRequest) {
+    const proposal = (await requireProposal(store, request)).value;
+    const episodes = await loadEpisodes(store, tenant, request.incident);
+    expect([episodes, await isSuspended(store, proposal, now())]).toEqual([[], false]);
+  }
+
+  test.for([
+    ['can see', { config: inAssistantMode }],
+    ['cannot see', { wrapPorts: withCommand }],
+  ] as const)('is not verified, and is offered again, if Mendgate %s its change', async ([_, options]) => {
+    const server = await startUserStepServer(options);
+    const request = await server.openApprovalRequest();
+    const [{ command }] = (await get(server, `approvals/${request.code}`)).steps;
+    const { stdout } = await paste(`kubectl() { echo 'executable file not found'; return 1; }\n${command}`, 'bash');
+    await server.report(request, 'ada', { output: stdout });
+
+    const next = await get(server, `approvals/${(await server.untilNextRequest(request)).code}`);
+    expect([next.kind, next.earlierAttempts]).toEqual([
+      'suggestion',
+      [expect.stringMatching(/failed at step 1: .*ada.* status 1\..*executable file not found/)],
+    ]);
+    const { operations, verifications } = await get(server, `incidents/${request.incident}`);
+    expect(operations).toMatchObject([{ outcome: 'failed', output: { exitStatus: 1 } }]);
+    expect(verifications[request.proposal].checks).toBe(0);
+    expect((await get(server, `approvals/${formatApprovalName(request)}`)).steps).toMatchObject([{ hasRun: false }]);
+    await expectNoCredit(server, request);
+  });
+
+  test('escalates the incident with its step if no attempt is left', async () => {
+    const server = await startUserStepServer({
+      config: (all) => inAssistantMode({ ...all, workflow: { ...all.workflow, maxAttempts: 1 } }),
+    });
+    const request = await server.openApprovalRequest();
+    expectProblem(await server.report(request, 'ada', { steps: [{ number: 2, exitStatus: 1 }] }), 400, 'InvalidInput');
+    await server.report(request, 'ada', { steps: [{ number: 1, exitStatus: 1 }] });
+    expect((await server.untilEnded()).reason).toMatch(/step 1 .* exited with status 1/);
+    expect((await get(server, `incidents/${request.incident}`)).overview.label).toBe('Command failed');
+  });
+
+  test('does not count if Mendgate sees its change, as after a second paste', async () => {
+    const server = await startUserStepServer();
+    const request = await server.openApprovalRequest();
+    await server.runSteps(request);
+    await server.report(request, 'ada', { steps: [{ number: 1, exitStatus: 1 }] });
+    expect((await server.untilEnded()).status).toBe('recovered');
+  });
+
+  test.for(['undone', 'kept'] as const)('leaves the steps before it to be %s', async (choice) => {
+    let isFirst = true;
+    const server = await startUserStepServer({
+      config: inAssistantMode,
+      wrapPorts: (ports) =>
+        withSteps(ports, async (steps, cluster) => {
+          const commands = await emptyCache(steps, cluster);
+          return isFirst ? [...(await addPreparation(steps, cluster)).slice(1, 2), ...commands, ...commands] : steps;
+        }),
+    });
+    const request = await server.openApprovalRequest();
+    isFirst = false;
+    await server.runSteps({ ...request, userSteps: { direction: 'forward', positions: [0] } });
+    await server.report(request, 'ada', { steps: [{ number: 2, exitStatus: 1 }] });
+    const undo = await server.untilNextRequest(request);
+    expect(undo.userSteps).toEqual({ direction: 'rollback', positions: [0] });
+    const { operations } = await get(server, `incidents/${request.incident}`);
+    expect(operations.sort(compareOperations)).toMatchObject([
+      { outcome: 'done' },
+      { outcome: 'failed' },
+      { outcome: 'refused' },
+    ]);
+
+    if (choice === 'undone') await server.runSteps(undo);
+    else await server.decide(undo, { as: 'ada', body: { verdict: 'rejected', planHash: undo.planHash } });
+    const { earlierAttempts } = await get(server, `approvals/${(await server.untilNextRequest(undo)).code}`);
+    expect(earlierAttempts).toEqual([expect.stringMatching(choice === 'kept' ? /Still in effect/ : /were undone/)]);
+    await expectNoCredit(server, request);
   });
 });
 
