@@ -1,6 +1,7 @@
 import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
 import { applyReview } from '../src/core/steps/apply-review.ts';
 import { checkDiagnosis } from '../src/core/steps/check-diagnosis.ts';
+import { checkTemporaryChange } from '../src/core/steps/check-temporary-change.ts';
 import { collectEvidence } from '../src/core/steps/collect-evidence.ts';
 import { planAnswer } from '../src/core/steps/plan-answer.ts';
 import { planRemediation } from '../src/core/steps/plan-remediation.ts';
@@ -31,6 +32,7 @@ const handleEvent = createStepHandler(
   [
     collectEvidence,
     checkDiagnosis,
+    checkTemporaryChange,
     applyReasoning,
     applyReview,
     planRunbook,

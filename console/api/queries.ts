@@ -18,6 +18,7 @@ export const queryKeys = {
   runbooks: ['runbooks'],
   silences: ['silences'],
   suppressedAlerts: (search: string) => ['suppressed-alerts', search],
+  temporaryChanges: ['temporary-changes'],
   approvals: ['approvals'],
   features: ['features'],
   killSwitch: ['kill-switch'],
@@ -50,6 +51,17 @@ export const buildPagedQuery = <Id extends PagedRouteId>(id: Id, request: RouteR
 /** Returns the items of all loaded pages. */
 export const listItems = <T>(data: { pages: { items: T[] }[] } | undefined): T[] =>
   data?.pages.flatMap(({ items }) => items) ?? [];
+
+/** Polls all open temporary changes, or the latest page of those that have ended. */
+export const useTemporaryChanges = (status: 'open' | 'ended', pollIntervalMs: number) =>
+  useQuery({
+    queryKey: [...queryKeys.temporaryChanges, status],
+    queryFn: async ({ signal }) =>
+      status === 'open'
+        ? api.listAll('list-temporary-changes', { signal })
+        : (await api.call('list-temporary-changes', { query: { status }, signal })).items,
+    refetchInterval: pollIntervalMs,
+  });
 
 /** Polls an incident and its related records. */
 export const useIncident = (id: string, pollIntervalMs: number) =>

@@ -50,6 +50,7 @@ const pages: readonly PageLink[] = [
   settings,
   { href: '/changes', name: 'Changes', parent: incidents },
   { href: '/silences', name: 'Silences', parent: incidents, access: 'tenant' },
+  { href: '/temporary-changes', name: 'Temporary changes', parent: incidents },
   { href: '/executions', name: 'Executions', parent: runbooks, key: 'e' },
   ...listSettings('Approval', [
     ['approval-rules', 'Approval rules', 'What runs without approval, the operating mode, freezes and quorums.'],

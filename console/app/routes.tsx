@@ -9,6 +9,8 @@ const loaders: Record<string, () => Promise<ComponentType>> = {
   '/incidents/:incident/:tab?': () => import('../incident/incident-page.tsx').then((m) => m.IncidentPage),
   '/changes': () => import('../changes/changes-page.tsx').then((m) => m.ChangesPage),
   '/silences': () => import('../silences/silences-page.tsx').then((m) => m.SilencesPage),
+  '/temporary-changes': () =>
+    import('../temporary-changes/temporary-changes-page.tsx').then((m) => m.TemporaryChangesPage),
   '/approvals': () => import('../approvals/approvals-page.tsx').then((m) => m.ApprovalsPage),
   '/runbooks': () => import('../runbooks/runbook-list-page.tsx').then((m) => m.RunbookListPage),
   '/runbooks/_new': () => import('../runbooks/runbook-editor-page.tsx').then((m) => m.RunbookEditorPage),

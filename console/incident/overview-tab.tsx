@@ -3,7 +3,7 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
-import { useIncidentLog } from '../api/queries.ts';
+import { useIncident, useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -12,6 +12,7 @@ import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { Questions } from '../llm/questions.tsx';
 import { CitedTextView, LlmSetupHint } from '../llm/reasoning.tsx';
 import { RunningInvestigation } from '../llm/steps.tsx';
+import { ChangeTable } from '../temporary-changes/change-table.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { FixesSection } from './fixes-section.tsx';
 import { IncidentChart } from './incident-chart.tsx';
@@ -23,6 +24,7 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
   const log = useIncidentLog(incident.id, usePollIntervalMs());
   return (
     <div className="mg-stack">
+      {details.temporaryChanges?.[0] && <TemporaryChanges incident={incident.id} />}
       <Questions key={incident.id} details={details} />
       {summary && (
         <Section title="Summary" info={<LlmLabel />}>
@@ -37,6 +39,17 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
       <Checks details={details} />
       {overview.state === 'unexplained' && incident.notExamined === undefined && <LlmSetupHint />}
     </div>
+  );
+}
+
+function TemporaryChanges({ incident }: { incident: string }): ReactNode {
+  const query = useIncident(incident, usePollIntervalMs());
+  return (
+    <ChangeTable
+      title="Temporary changes"
+      description={<RouterLink href="/temporary-changes">See those of all incidents</RouterLink>}
+      query={{ ...query, data: query.data?.temporaryChanges }}
+    />
   );
 }
 

@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { getStatusName, hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
-import { maxPolledApprovals, useApprovalRequests } from '../api/queries.ts';
+import { maxPolledApprovals, useApprovalRequests, useTemporaryChanges } from '../api/queries.ts';
 import { refreshIntervalMs, usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useCurrentUser } from '../app/session.ts';
 import { useNow } from '../components/time.tsx';
@@ -36,6 +36,7 @@ export function OverviewCards({ rows }: { rows: LoadedIncidents['rows'] | undefi
         note="For a user to take over"
         isUrgent={escalated > 0}
       />
+      <TemporaryChangesCard />
       {isTenantWide && <OutcomeCards />}
     </section>
   );
@@ -54,6 +55,14 @@ function ApprovalsCard(): ReactNode {
       isUrgent={oldest !== undefined}
     />
   );
+}
+
+function TemporaryChangesCard(): ReactNode {
+  const me = useCurrentUser();
+  const changes = useTemporaryChanges('open', refreshIntervalMs).data ?? [];
+  const note = `${changes.filter(({ owner }) => owner === me.id).length} yours`;
+  if (changes.length === 0) return null;
+  return <Card label="Temporary changes" href="/temporary-changes" value={formatCount(changes.length)} note={note} />;
 }
 
 function OutcomeCards(): ReactNode {

@@ -75,6 +75,7 @@ const eventLabels: Record<z.infer<typeof ChannelEvent>, string> = {
   recovered: 'An incident recovered',
   looks_healthy: 'An incident looks healthy after a fix',
   closed: 'An incident was closed',
+  temporary_change: 'A temporary change is still in place',
 };
 
 const secret = (name: string, label: string, description: string): Field => ({

@@ -76,6 +76,7 @@ const milestones: ReadonlySet<EventName> = new Set([
   'rolled_back',
   'rollback_verified',
   'problem_recurred',
+  'temporary_change_ended',
   'alert_refired',
   'flapping_detected',
   'closing_deferred',

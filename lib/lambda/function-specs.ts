@@ -223,6 +223,7 @@ const specs = {
     steps: [
       'collect-evidence',
       'check-diagnosis',
+      'check-temporary-change',
       'apply-reasoning',
       'apply-review',
       'plan-runbook',

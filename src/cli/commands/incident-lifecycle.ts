@@ -202,6 +202,7 @@ function printStopRequest({ id }: Incident): void {
   printLine(`Requested. Incident ${id} will show the result.`);
 }
 
-function printPlanRequest({ id }: Incident): void {
+/** Says what follows a request for a plan. */
+export function printPlanRequest({ id }: Incident): void {
   printLine(`Planned. Incident ${id} will ask for approval if the plan passes the dry run and policy.`);
 }

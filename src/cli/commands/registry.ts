@@ -79,6 +79,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
         'Show what changed before an incident, or in a cluster or snapshot',
         async () => (await import('./changes.ts')).changesCommand,
       ),
+      command(
+        'temporary',
+        'List and end stopgaps, and fixes that their source does not have',
+        async () => (await import('./temporary-changes.ts')).temporaryCommand,
+      ),
       command('watch', 'Stream incident events', async () => (await import('./watch.ts')).watchCommand),
     ),
     command(

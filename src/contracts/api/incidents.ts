@@ -25,6 +25,7 @@ import {
 import { VerificationView } from '../remediation/verification.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { ProjectId } from '../tenancy/project.ts';
+import { TemporaryChange } from '../remediation/temporary-change.ts';
 import { Bytes, pageSchema } from './common.ts';
 import { IncidentQuery } from './lifecycle.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -94,6 +95,8 @@ export const IncidentDetails = z.strictObject({
   operations: z.array(OperationRecord),
   /** By proposal ID, for the last 10 plans that have started. Names and messages can quote logs. */
   verifications: z.record(z.string(), VerificationView).optional(),
+  /** Its stopgaps and the changes that their source does not have, including those that have ended. */
+  temporaryChanges: z.array(TemporaryChange).optional(),
   /** The attempts that have ended, oldest first. */
   episodes: z.array(Episode).optional(),
   reasoning: Reasoning.optional(),

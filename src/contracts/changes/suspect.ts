@@ -55,6 +55,8 @@ export const Suspect = z.strictObject({
   commits: ReversedChange.shape.commits,
   /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */
   objectsWithStaleReason: z.array(Resource).min(1).optional(),
+  /** Set if it has taken back the fix of an earlier incident. `stopgap` is the cause which that fix left in place. */
+  undidFix: z.strictObject({ incident: z.string(), stopgap: z.string().optional() }).optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */
   isPartial: z.literal(true).optional(),
 });

@@ -15,5 +15,6 @@ export const IncidentEmailEvent = z.enum([
   'review',
   'reminder',
   'approval_escalated',
+  'temporary_change',
 ]);
 export type IncidentEmailEvent = z.infer<typeof IncidentEmailEvent>;

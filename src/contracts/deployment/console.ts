@@ -11,6 +11,7 @@ export const consolePaths = [
   '/executions/:incident/:execution',
   '/changes',
   '/silences',
+  '/temporary-changes',
   '/decide',
   '/services',
   '/services/:manifest',

@@ -131,6 +131,7 @@ export const stepWiring = {
   'triage-incident': ['store', 'settings'],
   'collect-evidence': collectionPorts,
   'check-diagnosis': collectionPorts,
+  'check-temporary-change': ['clock', 'store', 'settings', 'clusters', 'aws', 'docker'],
   'diagnose-incident': ['store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'triage-with-llm': ['clock', 'store', 'objects', 'settings', 'llm'],

@@ -39,6 +39,8 @@ const StepBase = z.strictObject({
   rollBackLast: z.boolean().optional(),
   /** Set if the step is no part of the plan's own fix, and undoes this earlier proposal, which did not help. */
   undoes: z.string().optional(),
+  /** Set if the step is a stopgap of a runbook: when to take it back, or the cause that remains. */
+  temporary: z.string().optional(),
 });
 
 /** Unlike a `FieldDiff`, it has the JSON Pointer that is sent in a patch, which selects a list element by its position. */

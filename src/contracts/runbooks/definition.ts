@@ -113,6 +113,7 @@ export const RunbookStep = z
       .optional()
       .describe('Whether a change and its rollback may be repeated after a crash. Default: false.'),
     rollback: RunbookCommand.optional().describe('Undoes the step.'),
+    temporary: Line.optional().describe('Says when to take the change back. Mendgate lists it until then.'),
   })
   .check(requireOneOf([...commandKeys, 'uses', 'manual']));
 export type RunbookStep = z.infer<typeof RunbookStep>;

@@ -1,5 +1,6 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { blameChanges } from './blame/blame.ts';
+import { blameOverwrittenFix } from './blame/overwritten-fix.ts';
 import { explainFailures } from './explain/explain.ts';
 import { buildGraph } from './graph/graph.ts';
 import { locateFailures } from './locate.ts';
@@ -23,7 +24,8 @@ export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): Diag
   const { hypotheses: explained, refutations } = explainFailures(graph, location, alerting);
   // 4. Add the changes that may have caused it.
   const blamed = blameChanges(graph, location, explained, alerting);
-  // 5. Keep what explains the symptoms, the most urgent first.
-  const result = buildResult(graph, rankHypotheses(graph, blamed, alerting), alerting);
+  // 5. Keep what explains the symptoms, the most urgent first. A fault that is back is explained by what undid its fix.
+  const ranked = blameOverwrittenFix(graph, rankHypotheses(graph, blamed, alerting), alerting);
+  const result = buildResult(graph, ranked, alerting);
   return refutations.length > 0 ? { ...result, refutations } : result;
 }

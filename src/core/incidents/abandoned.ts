@@ -10,6 +10,7 @@ import { incidentPartition, indexes, keys, prefixes } from '../platform/store/ke
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { parseItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
+import { trackTemporaryChanges } from '../temporary-changes/track.ts';
 import { buildEnding, combine, fromStep, loadRemediations } from './transitions.ts';
 
 type EscalationPorts = Pick<Ports, 'store'> & { workflows: Pick<Workflows, 'status'> };
@@ -80,7 +81,7 @@ export async function escalateIfAbandoned(
 ): Promise<boolean> {
   const { tenant, incident, now, reason, by } = options;
   const { store } = ports;
-  return commit<boolean>(store, { tenant, incident }, async () => {
+  const isEscalated = await commit<boolean>(store, { tenant, incident }, async () => {
     const storedIncident = await loadItem(store, schemas.incident, keys.incident(tenant, incident));
     const active = await loadItem(store, schemas.active, keys.active(tenant, incident));
     if (active === undefined || storedIncident === undefined) return { output: false };
@@ -103,4 +104,6 @@ export async function escalateIfAbandoned(
     const ending = await buildEnding(store, storedIncident, { status: 'escalated', reason }, fromStep(by, now));
     return { output: true, ...combine({ writes }, ending) };
   });
+  if (isEscalated) await trackTemporaryChanges(store, options, fromStep(by, now));
+  return isEscalated;
 }

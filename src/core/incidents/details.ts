@@ -14,6 +14,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
+import { loadTemporaryChanges } from '../temporary-changes/records.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
 import type { OverviewFacts } from './overview/facts.ts';
@@ -133,6 +134,7 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
     ...(reading && { reading: reading.value }),
     ...(checks && { checks: { lastAt: checks.value.lastAt, nextAt: checks.value.nextAt } }),
     episodes: await loadEpisodes(store, incident.tenant, incident.id),
+    temporaryChanges: values(await loadTemporaryChanges(store, incident.tenant, incident.id)),
     decisions: values(decisions),
     operations: values(operations),
   };

@@ -228,7 +228,7 @@ function assemblePlan(
   const steps = toSteps(draft, entered.find((source) => !isTrusted(source)) ?? call.source);
   const rollback = describeRollback(steps);
   const reverses = describeReversal(analysis, call, draft, release);
-  const remainingCause = findRemainingCause(analysis, call, draft, options.cluster);
+  const remainingCause = suspect?.undidFix?.stopgap ?? findRemainingCause(analysis, call, draft, options.cluster);
   const weakLink = findWeakLink(analysis, release ?? suspect);
   const unlinked = origin === 'llm' ? listUnlinked(analysis) : [];
   return {

@@ -2,11 +2,12 @@
 
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
 import type { Change, FieldDiff } from '../../contracts/changes/change.ts';
+import { undoActionId } from '../../contracts/changes/revert.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { Deployment, type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
-import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { unwrapGitStep } from '../../contracts/remediation/step.ts';
+import { hasRollback, listPatches, type PlanStep } from '../../contracts/remediation/step.ts';
+import type { TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
 import type { ActionDraft, StepDraft, Write } from '../actions/action.ts';
 import { listReferences, readsKey } from '../actions/consumers.ts';
 import { listKnown } from '../actions/edit.ts';
@@ -118,15 +119,37 @@ function classifyStep(step: PlanStep | StepDraft): Mitigation | undefined {
   return toSize(change.before) > 0 && toSize(change.after) > toSize(change.before) ? 'capacity' : undefined;
 }
 
-const temporaryField = /^\/spec\/(?:replicas|m(?:in|ax)Replicas|suspend)$|\/resources\/\w+\/cpu$/;
+/**
+ * Says why the change of a step should not stay as it is, if it should not: it is a stopgap, its source does not have it,
+ * or both. An undo is never temporary.
+ */
+export function findTemporaryReason(
+  plan: Plan,
+  position: number,
+): Pick<TemporaryChange, 'stopgap' | 'deployer'> | undefined {
+  const { steps, action, overwrittenBy = [] } = plan;
+  const step = steps[position];
+  if (step === undefined || step.undoes !== undefined || action.id === undoActionId) return undefined;
+  const stopgap = step.temporary ?? (hasRollback(step) ? findStopgap(plan, step) : undefined);
+  const deployer = overwrittenBy.find((item) => item.steps.some((part) => part.position === position))?.deployer;
+  return (stopgap ?? deployer) === undefined ? undefined : { stopgap, deployer };
+}
 
-/** Whether a mitigation only adds replicas, CPU or nodes, or suspends a workload. It is needed only while the load lasts. */
-export const isTemporary = ({ remainingCause, steps }: Plan): boolean =>
-  remainingCause !== undefined &&
-  steps
-    .map(unwrapGitStep)
-    .every((step) =>
-      step.type === 'kubernetes.patch'
-        ? step.changes.every(({ path }) => temporaryField.test(path))
-        : classifyStep(step) === 'capacity',
+/** A stopgap is a mitigation that can be taken back. Only a diagnosis can show that more replicas remove a cause. */
+function findStopgap({ remainingCause, runbook, preconditions }: Plan, step: PlanStep): string | undefined {
+  if (remainingCause !== undefined && runbook === undefined) return remainingCause;
+  const addsReplicas = listPatches({ steps: [step] })
+    .flatMap(({ changes }) => changes)
+    .some(
+      ({ path, before, after }) =>
+        /^\/spec\/\w*[rR]eplicas$/.test(path) && Number(before) > 0 && Number(after) > Number(before),
     );
+  const addsCapacity = addsReplicas || classifyStep(step) === 'capacity';
+  return addsCapacity && preconditions.length === 0
+    ? 'the added capacity is needed only while the load lasts'
+    : undefined;
+}
+
+/** Whether any step of a plan makes a temporary change. */
+export const isTemporary = (plan: Plan): boolean =>
+  plan.steps.some((_, position) => findTemporaryReason(plan, position) !== undefined);

@@ -11,6 +11,7 @@ import { questionHandlers } from './questions.ts';
 import { reflexionHandlers } from './reflexion.ts';
 import { runbookDraftHandlers } from './runbooks.ts';
 import { serviceHandlers } from './services.ts';
+import { temporaryChangeHandlers } from './temporary-changes.ts';
 import { testAlertHandlers } from './test-alerts.ts';
 import { webSocketTicketHandlers } from './websocket-tickets.ts';
 
@@ -27,6 +28,7 @@ export const generalHandlers = [
   investigationHandlers,
   executionHandlers,
   lifecycleHandlers,
+  temporaryChangeHandlers,
   reflexionHandlers,
   questionHandlers,
   analyticsHandlers,

@@ -9,7 +9,7 @@ import { planFollowUp } from '../incidents/follow-up.ts';
 import { LlmHandover } from '../incidents/llm-state.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
-import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
+import { combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
 import { shareCredit } from '../learning/shared-credit.ts';
@@ -19,6 +19,7 @@ import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
+import { trackTemporaryChanges } from '../temporary-changes/track.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** The workflow's state if the last attempt allowed another. */
@@ -35,6 +36,7 @@ export const closeRemediation = defineStep({
     const { tenant, incident, now } = input;
     // The notification of a recovery names every fix that contributed, so they get their credit first.
     await shareCredit(ports, input);
+    await trackTemporaryChanges(store, input, fromStep('close-remediation', now));
     return commit<{ outcome: Remediation['outcome'] }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('close-remediation', input) },

@@ -175,7 +175,7 @@ async function draftProposals(
 /** Decides whether the model is asked: for its decision or, once, to correct a fix that planning has refused. */
 async function buildFeedback(
   ports: StepPorts<'plan-remediation'>,
-  { tenant, now, state: { evidence, llmFeedback, llmInvestigation } }: Input,
+  { tenant, now, state: { evidence, followUp, llmFeedback, llmInvestigation } }: Input,
   incident: Incident,
   drafts: readonly Draft[],
 ): Promise<Feedback | undefined> {
@@ -195,6 +195,9 @@ async function buildFeedback(
   const complete = drafts.flatMap(({ draft }) =>
     'proposal' in draft && !draft.proposal.plan.inputs ? draft.proposal : [],
   );
+  // A fix that has worked, and that a deployment has only taken back, needs no second opinion.
+  const isRepeat = ({ finding }: Draft) => finding.analysis.suspects?.[0]?.undidFix !== undefined;
+  if (!followUp && complete.length > 0 && drafts.every(isRepeat)) return undefined;
   const approvals = await pMap(complete, (proposal) => wouldNeedApproval(ports, incident, proposal, now));
   const isWanted = complete.length === 0 || (settings.agent.role === 'decide' && approvals.includes(true));
   return isWanted ? { ...next, refusals: listRefusals(drafts), isCorrection: false } : undefined;

@@ -18,6 +18,7 @@ import { parseItem, schemas } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 import { queueOwnRequests } from '../probes/own-requests/waiting-plans.ts';
 import { queueDueProbes } from '../probes/services/schedule.ts';
+import { sweepTemporaryChanges } from '../temporary-changes/schedule.ts';
 import { deliverOutbox } from './deliver-outbox.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
@@ -53,6 +54,7 @@ export const sweep = defineStep({
       reminders: (share) => reportOverdueWaits(store, share),
       abandoned: (share) => escalateAbandonedIncidents(ports, share),
       checks: (share) => queueDueChecks(ports, share),
+      temporary: (share) => sweepTemporaryChanges(ports, share),
       suppressed: (share) => sweepSuppressedAlerts(ports, share),
       anchors: () => anchorLogs(store, tenant, now),
       emails: async (share) => (skipEmails ? 0 : redeliver(ports, share, 'emails')),

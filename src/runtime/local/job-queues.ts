@@ -6,6 +6,7 @@ import { KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
 import type { Clock } from '../../core/platform/ports/time.ts';
 import { checkDiagnosis } from '../../core/steps/check-diagnosis.ts';
+import { checkTemporaryChange } from '../../core/steps/check-temporary-change.ts';
 import { processChannelJob } from '../../core/steps/process-channel-job.ts';
 import { processKnowledgeJob } from '../../core/steps/process-knowledge-job.ts';
 import { processLlmJob } from '../../core/steps/process-llm-job.ts';
@@ -77,6 +78,13 @@ function createLlmStep(): Pick<typeof processLlmJob, 'invoke'> {
   };
 }
 
+/** Runs the step that a check names, as the function on AWS does. */
+const checkStep = {
+  invoke(ports: Ports, { step, ...job }: { step?: string }) {
+    return (step === checkTemporaryChange.name ? checkTemporaryChange : checkDiagnosis).invoke(ports, job);
+  },
+};
+
 /** Creates the job queues and their ports. Embedding has its own queue, so a slow model never delays keyword indexing. */
 export function createJobQueues(database: Database, clock: Clock) {
   const ingestion = createJobQueue(database, clock, 'ingestion', processKnowledgeJob);
@@ -84,7 +92,7 @@ export function createJobQueues(database: Database, clock: Clock) {
   const llm = createJobQueue(database, clock, 'llm', createLlmStep(), maxWaitingJobs);
   const probes = createJobQueue(database, clock, 'probes', processProbeJob, maxWaitingJobs);
   const channels = createJobQueue(database, clock, 'channels', processChannelJob, maxWaitingJobs);
-  const checks = createJobQueue(database, clock, 'checks', checkDiagnosis, maxWaitingJobs);
+  const checks = createJobQueue(database, clock, 'checks', checkStep, maxWaitingJobs);
   const ports: Pick<Ports, 'knowledgeJobs' | 'llmJobs' | 'channelJobs' | 'probeJobs' | 'checkJobs'> = {
     knowledgeJobs: {
       send: (body, options) =>

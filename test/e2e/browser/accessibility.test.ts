@@ -83,6 +83,7 @@ function listScreens(incident: string): Screen[] {
     { name: 'users', path: '/settings/users', ready: /^owner$/ },
     { name: 'tokens', path: '/settings/tokens', ready: /this session/ },
     { name: 'silences', path: '/silences', ready: /No suppressed alerts/ },
+    { name: 'temporary-changes', path: '/temporary-changes', ready: /Recently ended/ },
     { name: 'executions', path: '/executions', ready: /No executions/ },
     {
       name: 'dead-letter',

@@ -9,6 +9,7 @@ import type { IncidentOverview } from '../../../src/contracts/incidents/overview
 import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.ts';
 import { startDemoServer, startOutage } from '../../support/server/demo.ts';
 import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
+import { startWithStopgap } from '../../support/server/temporary-changes.ts';
 import { administer } from '../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../support/server/test-server.ts';
 import { propose } from '../../support/submitted-plans.ts';
@@ -234,6 +235,27 @@ test('a mitigation is undone from the page, and the incident is erased', { timeo
   await waitForIncidentState(page, 'closed');
   await inspect('erased');
   expect(await page.getByRole('main').textContent()).not.toMatch(/campaign|replicas/);
+});
+
+test('a stopgap is found from the start page, postponed and accepted', { timeout: 600_000 }, async () => {
+  const { server } = await startWithStopgap();
+  const { page, inspect } = await openConsole(server);
+  const card = page.getByRole('link', { name: /^Temporary changes\s*1/ });
+  await card.waitFor();
+  await inspect('temporary-card');
+  await card.click();
+  await page.getByText('spec.replicas changed from 2 to 6').waitFor();
+  await page.getByRole('button', { name: /^Postpone/ }).click();
+  await submitDialog(page, 'Postpone the reminder', { 'Next reminder': '2026-03-12T00:00' });
+  await page.getByText(/^in 1[01] days$/).waitFor();
+  await inspect('temporary-changes');
+
+  await page.getByRole('link', { name: /cart/ }).click();
+  await page.getByText('See those of all incidents').waitFor();
+  await inspect('temporary-change');
+  await page.getByRole('button', { name: /^Accept/ }).click();
+  await submitDialog(page, 'Accept the change', { Note: 'The load stays' });
+  await page.getByText('Accepted by owner: The load stays').waitFor();
 });
 
 test('an incident leads to its changes and to a silence, and the list filters it', { timeout: 600_000 }, async () => {

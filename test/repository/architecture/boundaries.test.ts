@@ -30,6 +30,7 @@ const coreFeatures = [
   'approvals',
   'execution',
   'learning',
+  'temporary-changes',
   'incidents',
   'incidents/evidence-viewer',
   'incidents/collect',

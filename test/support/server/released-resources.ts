@@ -3,7 +3,7 @@ import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
 import { resolvePayload } from '../../../src/adapters/demo/alerts.ts';
 import { buildAppTemplate, type Scenario } from '../../../src/adapters/demo/index.ts';
 import { AwsActionId } from '../../../src/contracts/aws/changes.ts';
-import { toMillis } from '../../../src/contracts/common/time.ts';
+import { toInstant, toMillis } from '../../../src/contracts/common/time.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { createLocalClusters } from '../../../src/runtime/local/clusters.ts';
@@ -47,7 +47,11 @@ interface AwsResource<S> extends Pick<FakeAccount, 'operations'> {
 
 const trailDelaySeconds = 120;
 
-async function startAwsResource<S>(create: (now: () => string) => AwsResource<S>): Promise<ReleasedResource> {
+/** @param inStack - Its physical ID, if each release is an update of the CloudFormation stack `Shop`. */
+async function startAwsResource<S>(
+  create: (now: () => string) => AwsResource<S>,
+  inStack?: string,
+): Promise<ReleasedResource> {
   let now = () => '2026-02-01T00:00:00.000Z';
   const resource = create(() => now());
   const timeline = [{ from: 0, served: resource.getServed(), by: '' }];
@@ -60,11 +64,32 @@ async function startAwsResource<S>(create: (now: () => string) => AwsResource<S>
   }
   const findServed = (second: number) => timeline.findLast(({ from }) => from <= second)?.served as S;
   const { service, names, requestParameters } = resource.call;
-  const CloudTrailEvent = JSON.stringify({ eventSource: `${service}.amazonaws.com`, requestParameters });
+  const describeCall = (by: string) =>
+    JSON.stringify({
+      eventSource: `${service}.amazonaws.com`,
+      requestParameters,
+      ...(inStack && by === 'pipeline' && { userIdentity: { invokedBy: 'cloudformation.amazonaws.com' } }),
+    });
+  const listStackEvents = () =>
+    timeline
+      .filter(({ by }) => by === 'pipeline')
+      .flatMap(({ from }) =>
+        [
+          ['stack', 'UPDATE_IN_PROGRESS'],
+          [inStack, 'UPDATE_COMPLETE'],
+          ['stack', 'UPDATE_COMPLETE'],
+        ].map(([PhysicalResourceId, ResourceStatus]) => ({
+          StackId: 'stack',
+          PhysicalResourceId,
+          ResourceStatus,
+          Timestamp: toInstant(from * 1000),
+        })),
+      )
+      .toReversed();
   const listEvents = () =>
     timeline
       .flatMap(({ from, by }) =>
-        names.map((EventName) => ({ EventName, EventTime: from, Username: by, CloudTrailEvent })),
+        names.map((EventName) => ({ EventName, EventTime: from, Username: by, CloudTrailEvent: describeCall(by) })),
       )
       .map((event, index) => ({ ...event, EventId: `${index}` }))
       .filter(({ EventTime }) => EventTime > 0 && EventTime + trailDelaySeconds <= toMillis(now()) / 1000)
@@ -76,6 +101,10 @@ async function startAwsResource<S>(create: (now: () => string) => AwsResource<S>
   const { connection } = await startFakeAws({
     operations: {
       FilterLogEvents: ({ startTime, endTime }) => ({ events: listLogEvents(Number(startTime), Number(endTime)) }),
+      ...(inStack && {
+        DescribeStackResources: () => ({ StackResources: { member: { StackName: 'Shop' } } }),
+        DescribeStackEvents: () => ({ StackEvents: { member: listStackEvents() } }),
+      }),
       LookupEvents: () => ({ Events: listEvents() }),
       ...Object.fromEntries(
         Object.entries(resource.operations).map(([name, run]) => [
@@ -245,53 +274,56 @@ export const startService = () =>
   });
 
 /** Starts a table whose faults are capacities below its demand. */
-export const startTable = () =>
-  startAwsResource<Record<'ReadCapacityUnits' | 'WriteCapacityUnits', number>>((now) => {
-    const healthy = { ReadCapacityUnits: 100, WriteCapacityUnits: 100 };
-    const faults = {
-      first: { WriteCapacityUnits: 5 },
-      second: { WriteCapacityUnits: 10 },
-      other: { ReadCapacityUnits: 5 },
-    };
-    const demand = 40;
-    let capacity = healthy;
-    const times: Record<string, number> = {};
-    function update(next: typeof healthy): object {
-      const getTotal = ({ ReadCapacityUnits, WriteCapacityUnits }: typeof healthy) =>
-        ReadCapacityUnits + WriteCapacityUnits;
-      const growth = getTotal(next) - getTotal(capacity);
-      if (growth !== 0) times[growth > 0 ? 'LastIncreaseDateTime' : 'LastDecreaseDateTime'] = toMillis(now()) / 1000;
-      capacity = next;
-      return {};
-    }
-    return {
-      call: { service: 'dynamodb', names: ['UpdateTable'], requestParameters: { tableName: 'orders' } },
-      alarm: { namespace: 'AWS/DynamoDB', name: 'ThrottledRequests', dimensions: { TableName: 'orders' } },
-      release: (fault) => void update({ ...healthy, ...(fault && faults[fault]) }),
-      getServed: () => capacity,
-      isHealthy: (served) => Object.values(served).every((units) => units === 100),
-      measure(name, { ReadCapacityUnits, WriteCapacityUnits }) {
-        const [reads, writes] = [Math.min(demand, ReadCapacityUnits), Math.min(demand, WriteCapacityUnits)];
-        return {
-          ConsumedReadCapacityUnits: reads,
-          ConsumedWriteCapacityUnits: writes,
-          ReadThrottleEvents: demand - reads,
-          WriteThrottleEvents: demand - writes,
-        }[name];
-      },
-      operations: {
-        ListTables: () => ({ TableNames: ['orders'] }),
-        DescribeTable: () => ({
-          Table: {
-            TableArn: `arn:aws:dynamodb:${region}:${account}:table/orders`,
-            TableStatus: 'ACTIVE',
-            ProvisionedThroughput: { ...capacity, ...times },
-          },
-        }),
-        UpdateTable: ({ ProvisionedThroughput }) => update(ProvisionedThroughput as typeof healthy),
-      },
-    };
-  });
+export const startTable = ({ isInStack = false } = {}) =>
+  startAwsResource<Record<'ReadCapacityUnits' | 'WriteCapacityUnits', number>>(
+    (now) => {
+      const healthy = { ReadCapacityUnits: 100, WriteCapacityUnits: 100 };
+      const faults = {
+        first: { WriteCapacityUnits: 5 },
+        second: { WriteCapacityUnits: 10 },
+        other: { ReadCapacityUnits: 5 },
+      };
+      const demand = 40;
+      let capacity = healthy;
+      const times: Record<string, number> = {};
+      function update(next: typeof healthy): object {
+        const getTotal = ({ ReadCapacityUnits, WriteCapacityUnits }: typeof healthy) =>
+          ReadCapacityUnits + WriteCapacityUnits;
+        const growth = getTotal(next) - getTotal(capacity);
+        if (growth !== 0) times[growth > 0 ? 'LastIncreaseDateTime' : 'LastDecreaseDateTime'] = toMillis(now()) / 1000;
+        capacity = next;
+        return {};
+      }
+      return {
+        call: { service: 'dynamodb', names: ['UpdateTable'], requestParameters: { tableName: 'orders' } },
+        alarm: { namespace: 'AWS/DynamoDB', name: 'ThrottledRequests', dimensions: { TableName: 'orders' } },
+        release: (fault) => void update({ ...healthy, ...(fault && faults[fault]) }),
+        getServed: () => capacity,
+        isHealthy: (served) => Object.values(served).every((units) => units === 100),
+        measure(name, { ReadCapacityUnits, WriteCapacityUnits }) {
+          const [reads, writes] = [Math.min(demand, ReadCapacityUnits), Math.min(demand, WriteCapacityUnits)];
+          return {
+            ConsumedReadCapacityUnits: reads,
+            ConsumedWriteCapacityUnits: writes,
+            ReadThrottleEvents: demand - reads,
+            WriteThrottleEvents: demand - writes,
+          }[name];
+        },
+        operations: {
+          ListTables: () => ({ TableNames: ['orders'] }),
+          DescribeTable: () => ({
+            Table: {
+              TableArn: `arn:aws:dynamodb:${region}:${account}:table/orders`,
+              TableStatus: 'ACTIVE',
+              ProvisionedThroughput: { ...capacity, ...times },
+            },
+          }),
+          UpdateTable: ({ ProvisionedThroughput }) => update(ProvisionedThroughput as typeof healthy),
+        },
+      };
+    },
+    isInStack ? 'orders' : undefined,
+  );
 
 const toImage = (version: string) => `registry.example/shop/checkout:${version}`;
 const container = '/spec/template/spec/containers/0';

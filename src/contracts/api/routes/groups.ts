@@ -25,6 +25,7 @@ export { killSwitchRoutes, settingRoutes } from '../settings.ts';
 export { setupRoutes, testAlertRoutes } from '../setup.ts';
 export { submissionRoutes } from '../submissions.ts';
 export { configRoutes, healthRoutes, openApiRoutes } from '../system.ts';
+export { temporaryChangeRoutes } from '../temporary-changes.ts';
 export { clusterRoutes, projectRoutes, tenantRoutes } from '../tenancy.ts';
 export { currentUserRoutes, userRoutes } from '../users.ts';
 export { deadLetterRoutes, receiveWebhookRoutes, webhookRoutes } from '../webhooks.ts';

@@ -11,6 +11,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { loadTemporaryFixes } from '../../temporary-changes/earlier-fixes.ts';
 import { loadEarlierResults } from './earlier-results.ts';
 import { addIncidentEvidence } from './incident-evidence.ts';
 import { readSharedState } from './shared-read.ts';
@@ -74,7 +75,8 @@ export async function diagnoseAlerts(
     query: queries.find((query) => query.alert === fingerprint),
     isResolved: resolvedAt !== undefined,
   }));
-  const earlier = await loadEarlierResults(store, incident);
+  const temporaryFixes = await loadTemporaryFixes(store, incident, evidence.at);
+  const earlier = { ...(await loadEarlierResults(store, incident)), ...(temporaryFixes[0] && { temporaryFixes }) };
   const found = diagnose(evidence, { alerts: observed, earlier });
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const omitted = found.findings.length - suggested.findings.length;

@@ -12,7 +12,6 @@ import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { hasFixFailed, isUseless } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
-import { isTemporary } from '../../planning/mitigation.ts';
 import { listControls, listRequestableCalls } from '../controls/list.ts';
 import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -257,7 +256,7 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
     ({ type, id }) =>
       type === 'undo' &&
       facts.remediations.some((item) => item.proposal === id && isHealthyAgain(item.outcome)) &&
-      facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
+      facts.temporaryChanges?.some(({ proposal, stopgap, end }) => proposal === id && stopgap && !end),
   );
   const needless = unproven.filter((plan) => !isRestartPlan(plan));
   const { remainingCause: cause, lastingFix } = fixes.findLast(({ remainingCause }) => remainingCause) ?? {};

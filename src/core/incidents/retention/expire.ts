@@ -11,6 +11,7 @@ import { buildSystemEntry, commit } from '../../platform/store/commit.ts';
 import { indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { iterateIndex, iterateList, loadItem, parseList } from '../../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
+import { hasTemporaryChangeSince } from '../../temporary-changes/records.ts';
 import { type DeletionPorts, deleteContent, deleteItems, isInUse, releaseObject } from './delete-content.ts';
 import { completeErasure, immediately } from './erase.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
@@ -175,7 +176,8 @@ async function deleteIncidents(ports: RetentionPorts, tenant: string, before: In
   for await (const { value } of iterateList(store, schemas.incident, { list: indexes.incidents(tenant), limit: 2 })) {
     if (value.openedAt > before || due.length === pageSize) break;
     const found = hasEnded(value.status) && value.updatedAt <= before ? await loadIncident(store, value) : undefined;
-    if (found && found.updatedAt <= before && !(await isInUse(store, found))) due.push(found);
+    if (found === undefined || found.updatedAt > before || (await isInUse(store, found))) continue;
+    if (!(await hasTemporaryChangeSince(store, tenant, found.id, before))) due.push(found);
   }
   if (due.length === 0) return 0;
   // Without this entry, the anchors and signed heads would show the logs as missing.

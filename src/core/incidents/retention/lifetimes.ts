@@ -49,6 +49,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   operation: incident,
   lock: incident,
   verification: incident,
+  temporaryChange: incident,
   reading: incident,
   episode: incident,
   questionOrigin: incident,

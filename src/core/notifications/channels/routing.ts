@@ -27,6 +27,7 @@ const followUpEvents: readonly Notification['event'][] = [
   'recovered',
   'looks_healthy',
   'closed',
+  'temporary_change',
 ];
 /** The audit events after which a message that was sent may be out of date. */
 const stateChanges =

@@ -11,7 +11,7 @@ import {
   type SourcedCall,
 } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts';
-import { leaveToUser } from '../../../contracts/remediation/step.ts';
+import { hasRollback, leaveToUser } from '../../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
@@ -134,12 +134,18 @@ async function compileStep(step: RunbookStep, context: Context): Promise<Part[]>
   if (step.uses !== undefined) return [await compileAction(step.uses, step, context)];
   if (step.manual === undefined) return [await compileCommand(step, context, step.waitSeconds !== undefined)];
   const instruction = readsSteps(step.manual) ? step.manual : renderText(step.manual, context.resolve);
+  const pause = markTemporary(buildPause(step.name, step, instruction, context), step.temporary);
   return [
     {
-      steps: [leaveToUser(buildPause(step.name, step, instruction, context), 'the runbook leaves it to a person')],
+      steps: [leaveToUser(pause, 'the runbook leaves it to a person')],
     },
   ];
 }
+
+const markTemporary = (step: PlanStep, temporary: string | undefined): PlanStep => ({
+  ...step,
+  ...(temporary && { temporary }),
+});
 
 const buildPause = (title: string, definition: RunbookStep, preview: string, { target }: Context): PlanStep => ({
   type: 'runbook.step',
@@ -161,8 +167,11 @@ async function compileAction(id: string, step: RunbookStep, context: Context): P
   const source = findStepSource(step, context.values);
   const action = await context.planAction({ id, params, source }, target);
   const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.diff, context)] : [];
+  const steps = action.steps.map((item) =>
+    markTemporary(item, hasRollback(item) ? (step.temporary ?? action.remainingCause) : undefined),
+  );
   return {
-    steps: [...pause, ...action.steps],
+    steps: [...pause, ...steps],
     rollback: action.rollback,
     action,
   };
@@ -192,6 +201,7 @@ async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnl
         source: findCommandSource(context.values),
         idempotent: step.idempotent ?? effect === 'read_only',
         timeoutSeconds: timeouts.length > 0 ? Math.max(...timeouts) : defaultTimeoutSeconds,
+        ...(step.temporary && { temporary: step.temporary }),
         definition: step,
         preview: text,
         connection,
@@ -264,6 +274,8 @@ function assemblePlan(
   const actions = parts.flatMap(({ action }) => action ?? []);
   const rollbacks = parts.flatMap(({ rollback }) => rollback ?? []).reverse();
   const risks = [definition.risk, ...actions.map(({ action }) => action.risk)];
+  const declared = definition.steps.flatMap(({ temporary }) => temporary ?? []);
+  const isStopgap = steps.some(({ temporary = '' }) => declared.includes(temporary));
   const connections = new Set(
     steps.flatMap(({ type, effect, ref }) => (type === 'runbook.step' && effect !== 'read_only' ? ref.name : [])),
   );
@@ -274,6 +286,7 @@ function assemblePlan(
     solution: definition.description?.trim() ?? definition.title,
     basis: `runbook ${runbook.name}, version ${runbook.version}`,
     confidence: matchConfidence,
+    ...(isStopgap && { remainingCause: 'the runbook only works around it' }),
     pattern: id,
     action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
     ...(actions.length > 0 && { parts: actions.map(({ action }) => ({ action: action.id, risk: action.risk })) }),

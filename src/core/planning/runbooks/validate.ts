@@ -41,7 +41,7 @@ interface Context {
   earlier: readonly RunbookStep[];
 }
 
-const commonFields = ['id', 'name', 'if', 'checkpoint', 'sources'];
+const commonFields = ['id', 'name', 'if', 'checkpoint', 'sources', 'temporary'];
 const actionFields = ['uses', 'with', 'target'];
 
 /** Checks what the schema cannot: expressions, references, where values go, and the command guard's verdicts. */

@@ -86,6 +86,7 @@ export const keys = {
   proposal: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `PROPOSAL#${id}`),
   approvalRequest: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `APPROVAL#${id}`),
   decision: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `DECISION#${id}`),
+  temporaryChange: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `TEMPORARY#${id}`),
   /** One per approval request and user. Approval request IDs never contain `#`. */
   emailThread: (tenant: string, incident: string) => incidentKey(tenant, incident, 'EMAILTHREAD'),
   notification: (tenant: string, incident: string, approvalRequest: string, user: string) =>
@@ -258,6 +259,7 @@ export const prefixes = {
   acceptance: (proposal: string): string => `ACCEPTED#${encodeURIComponent(proposal)}#`,
   operation: 'OPERATION#',
   verification: 'VERIFICATION#',
+  temporaryChange: 'TEMPORARY#',
   retentionDeferral: 'DEFERRAL#',
   notifications: 'NOTIFICATION#',
   notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
@@ -301,6 +303,7 @@ export const indexes = {
   rediagnoses: (tenant: string) => `${tenant}#REDIAGNOSES`,
   approvalRequests: (tenant: string) => `${tenant}#APPROVALS`,
   executions: (tenant: string) => `${tenant}#EXECUTIONS`,
+  temporaryChanges: (tenant: string) => `${tenant}#TEMPORARY`,
   outbox: (tenant: string) => `${tenant}#OUTBOX`,
   dueThreads: (tenant: string, channel: string) => `${tenant}#DUETHREADS#${channel}`,
   /** Of all tenants, for Socket Mode. */

@@ -59,6 +59,7 @@ import {
   Remediation,
   ResourceLock,
 } from '../../../contracts/remediation/remediation.ts';
+import { TemporaryChange } from '../../../contracts/remediation/temporary-change.ts';
 import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
 import { ActiveRunbook, Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
@@ -207,6 +208,10 @@ export const schemas = {
   lock: defineSchema('LOCK', ResourceLock),
   recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
   verification: defineSchema('VERIFICATION', Verification),
+  temporaryChange: defineSchema('TEMPORARY', TemporaryChange, ({ tenant, id, since, end }) => ({
+    list: indexes.temporaryChanges(tenant),
+    order: `${end?.at ?? `open#${since}`}#${id}`,
+  })),
   outbox: defineSchema('OUTBOX', OutboxRow, (value) => ({
     list: indexes.outbox(value.tenant),
     order: `${value.at}#${value.id}`,

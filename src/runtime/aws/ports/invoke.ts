@@ -27,13 +27,13 @@ export function createInvoker(getName: () => string, timeoutSeconds: number) {
   };
 }
 
-/** Starts checks of diagnoses as asynchronous invocations, which Lambda queues and retries if it has to throttle them. */
+/** Starts checks as asynchronous invocations, which Lambda queues and retries if it has to throttle them. */
 export const checkJobs = memoizePort((environment): Ports['checkJobs'] => {
   const client = new LambdaClient(clientOptions);
   return {
     async send(body) {
       const FunctionName = environment('CLUSTER_READER');
-      const Payload = JSON.stringify({ ...(parseTrustedJson(body) as object), step: 'Check diagnosis' });
+      const Payload = JSON.stringify({ step: 'Check diagnosis', ...(parseTrustedJson(body) as object) });
       await client.send(new InvokeCommand({ FunctionName, InvocationType: 'Event', Payload })).catch((error) => {
         throw mapAwsError(error, `function ${FunctionName}`);
       });

@@ -24,6 +24,7 @@ import {
 import { enableSso } from '../../../support/server/oidc-provider.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { enableEmailSignIn, readCookie } from '../../../support/server/sign-in.ts';
+import { startWithStopgap } from '../../../support/server/temporary-changes.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 import { inAssistantMode } from '../../../support/server/user-steps.ts';
@@ -443,7 +444,13 @@ test('every route returns its declared response, and every change is audited', a
       { body: { planHash: suggested.planHash } },
     );
 
-  for (const client of [controls, erasure, userSteps]) {
+  const { server: scaled, change } = await startWithStopgap();
+  const temporary = createValidatingClient(scaled);
+  await temporary.call('list-temporary-changes');
+  const accept = { body: { command: 'accept' } };
+  await temporary.call('run-temporary-change-command', { incident: change.incident, change: change.id }, accept);
+
+  for (const client of [controls, erasure, userSteps, temporary]) {
     for (const id of client.covered) covered.add(id);
     for (const id of client.audited) audited.add(id);
   }

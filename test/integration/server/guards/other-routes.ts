@@ -66,6 +66,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
   "They change Mendgate's own configuration or records.": [
     'put-setting',
     'put-kill-switch',
+    'run-temporary-change-command',
     'roll-back-strategy',
     'set-autonomy',
     'connect-repository',

@@ -382,6 +382,7 @@ test.for<[string, Parts, object]>([
     {
       ...recovered,
       incident: { status: 'closed' },
+      facts: { temporaryChanges: [{ proposal: 'p', stopgap: 'the load stays' }] },
       proposal: {
         plan: {
           title: 'Scale',

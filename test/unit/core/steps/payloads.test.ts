@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { checkDiagnosis } from '../../../../src/core/steps/check-diagnosis.ts';
+import { checkTemporaryChange } from '../../../../src/core/steps/check-temporary-change.ts';
 import { deliverOutbox } from '../../../../src/core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../../../src/core/steps/handle-failed-execution.ts';
 import { openIncident } from '../../../../src/core/steps/open-incident.ts';
@@ -43,6 +44,7 @@ interface InvokableStep {
 const steps: readonly InvokableStep[] = [
   ...workflowSteps,
   checkDiagnosis,
+  checkTemporaryChange,
   openIncident,
   deliverOutbox,
   handleFailedExecution,

@@ -23,6 +23,7 @@ import { type HttpTestServer, startTestServer } from '../../../../support/server
 import { ask, startServerWithLlm, submitAlert } from '../../../../support/server/reasoning.ts';
 import { addRepository } from '../../../../support/server/repositories.ts';
 import { manualRunbook } from '../../../../support/server/runbooks.ts';
+import { startWithStopgap } from '../../../../support/server/temporary-changes.ts';
 import { administer } from '../../../../support/server/tenancy.ts';
 
 const byType = new Map<string, ItemSchema<unknown>>(
@@ -145,7 +146,16 @@ async function collectStoredItems(): Promise<Item[]> {
   await useOptionalFeatures(server);
   // The credential writer does not use the wrapped store.
   const credentialValue = await server.ports.store.get(keys.credentialValue('default', 'api'));
-  return [...stored.values(), ...(credentialValue ? [credentialValue] : []), ...(await collectHistoryItems())];
+  return [
+    ...stored.values(),
+    ...(credentialValue ? [credentialValue] : []),
+    ...(await collectHistoryItems()),
+    await collectTemporaryChange(),
+  ];
+}
+async function collectTemporaryChange(): Promise<Item> {
+  const { server, change } = await startWithStopgap();
+  return (await server.ports.store.get(keys.temporaryChange(change.tenant, change.incident, change.id))) as Item;
 }
 /** Records a change and a gap. The demo cluster is not recorded. */
 async function collectHistoryItems(): Promise<Item[]> {
