@@ -45,11 +45,11 @@ function joinRequest(details: IncidentDetails, request: RequestView, viewer?: st
 
 /** Returns a plan that no longer waits for an answer, with how its suggestion ended and which of its steps have run. */
 export function getPlanContext(details: IncidentDetails, proposal: Proposal): PlanContext {
-  const { kind, status, userSteps, report, withdrawnBecause } =
+  const { kind, status, userSteps, report, seen, withdrawnBecause } =
     details.approvalRequests.find((request) => request.proposal === proposal.id && request.kind === 'suggestion') ?? {};
   const operations = details.operations.filter((operation) => operation.proposal === proposal.id);
   if (kind === undefined || isAsking({ kind, status })) return { ...proposal, operations };
-  return { ...proposal, operations, kind, status, userSteps, report, withdrawnBecause };
+  return { ...proposal, operations, kind, status, userSteps, report, seen, withdrawnBecause };
 }
 
 /** Returns the last request for a user's steps that has ended, if it became stale after somebody had taken it. */

@@ -1,9 +1,9 @@
-import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { isAsking } from '../../src/contracts/decision/steps.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
 import { attemptLabels, findVerdictLabel, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
-import { type ApprovalRequest, isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { toDisplayLine } from './text.ts';
 
@@ -164,7 +164,7 @@ export function listNextSteps({ incident, approvalRequests, overview: { state, l
   ];
 }
 
-function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequest, 'userSteps'>): string {
+function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequestView, 'userSteps'>): string {
   const verdict =
     event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
   const result =

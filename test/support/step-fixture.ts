@@ -58,7 +58,7 @@ export async function setupPendingApproval(options: TestServerOptions = {}): Pro
   return {
     server,
     ports,
-    initialRequest: approvalRequest,
+    initialRequest: { ...approvalRequest, kind: 'plan_approval' },
     incident,
     input: () => ({
       tenant,

@@ -1,11 +1,11 @@
 import { Option } from 'commander';
 import type { ApprovalDetails, ReportRequest } from '../../contracts/api/approvals.ts';
-import { listStepReports } from '../../contracts/commands/status-line.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { needsExitStatus, type StepView } from '../../contracts/decision/steps.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import { findFailedStep, type StepReport } from '../../contracts/remediation/user-steps.ts';
+import { findFailedStep, type StepReport } from '../../contracts/user-steps/report.ts';
+import { listStepReports } from '../../contracts/user-steps/status-line.ts';
 import { findApprovalRequest, isRequestNamed } from '../client/lookup.ts';
 import { askToConfirm, askYesOrNo, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';

@@ -18,8 +18,9 @@ import {
   Proposal,
 } from '../remediation/remediation.ts';
 import { Schedule } from '../remediation/timing.ts';
-import { listUnacknowledged, StepReport } from '../remediation/user-steps.ts';
 import { ProjectId } from '../tenancy/project.ts';
+import { StepReport } from '../user-steps/report.ts';
+import { listUnacknowledged } from '../user-steps/request.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
 import { defineRoutes } from './routes/route.ts';

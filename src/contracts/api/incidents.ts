@@ -22,10 +22,11 @@ import {
   Proposal,
   Remediation,
 } from '../remediation/remediation.ts';
+import { TemporaryChange } from '../remediation/temporary-change.ts';
 import { VerificationView } from '../remediation/verification.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { ProjectId } from '../tenancy/project.ts';
-import { TemporaryChange } from '../remediation/temporary-change.ts';
+import { UserStepRequest } from '../user-steps/request.ts';
 import { Bytes, pageSchema } from './common.ts';
 import { IncidentQuery } from './lifecycle.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -39,8 +40,18 @@ export const AlertView = AlertRecord.extend({ count: z.int().min(1) });
 export type AlertView = z.infer<typeof AlertView>;
 nameSchema({ AlertView }, 'An alert and the number of times it was received.');
 
-/** An approval request without its task token, which the API never returns. */
+const { userSteps, objections, takenBy, seen, report } = UserStepRequest.shape;
+
+/** A request of either type without its task token, which the API never returns. An empty list is left out. */
 export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }).extend({
+  /** A `suggestion` asks a user to run the whole plan, and cannot be approved. */
+  kind: z.enum(['plan_approval', 'suggestion', 'confirmation']),
+  /** Set if it asks a user to run steps: those of a suggestion, or those at which a running plan has paused. */
+  userSteps: userSteps.optional(),
+  objections: objections.min(1).optional(),
+  takenBy: takenBy.optional(),
+  seen: seen.min(1).optional(),
+  report,
   /** Set while the request is open and single-approver mode lets this user approve it alone. */
   singleApprover: z.string().optional(),
   /** Set while the request is open and cannot get its approvals: why, and what to do. */

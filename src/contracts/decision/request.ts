@@ -1,12 +1,13 @@
+import type { ApprovalRequestView } from '../api/incidents.ts';
 import { undoActionId } from '../changes/revert.ts';
 import { capitalize, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { planLabels } from '../incidents/lifecycle.ts';
 import { hasVerification } from '../remediation/description.ts';
-import type { ApprovalRequest, Confirmation } from '../remediation/remediation.ts';
+import type { Confirmation } from '../remediation/remediation.ts';
 import { hasRollback, isUndoneByUser } from '../remediation/step.ts';
 import { describeTiming } from '../remediation/timing.ts';
-import { findFailedStep } from '../remediation/user-steps.ts';
+import { findFailedStep } from '../user-steps/report.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 import { isAsking, isStale } from './steps.ts';
 
@@ -38,11 +39,11 @@ export const formatFixTitle = (context: PlanContext): string =>
 
 /** Names the state of a request, as the heading of a message about it. */
 export function formatRequestHeading(
-  request: Pick<ApprovalRequest, 'kind' | 'userSteps' | 'status' | 'report'>,
+  request: Pick<ApprovalRequestView, 'kind' | 'userSteps' | 'status' | 'report' | 'seen'>,
 ): string {
   const task = getUserTask(request);
   if (task !== undefined && isAsking(request)) return userStepHeadings[task];
-  if (findFailedStep(request.report)) return 'Command failed';
+  if (findFailedStep(request.report, request.seen)) return 'Command failed';
   if (task === 'undo' && request.status === 'done') return 'Undone by a user';
   if (task !== undefined && request.status === 'expired') return 'Not run in time';
   // No other plan may have taken the place of a stale suggestion.
@@ -108,7 +109,7 @@ function describeQuestion(context: PlanContext, readers: Readers, isOpen: boolea
 
 function describeEnd(context: PlanContext, readers: Readers, getName: (id: string) => string): Entry[] {
   const { kind, status, report, withdrawnBecause, userSteps } = context;
-  const failed = findFailedStep(report);
+  const failed = findFailedStep(report, context.seen);
   if (report && failed) {
     const text = `${getName(report.by)} ran the command of step ${failed.number}, and it exited with status ${failed.exitStatus}.`;
     return toEntries('Failed', text, { level: 'error' });

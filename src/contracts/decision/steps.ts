@@ -1,16 +1,17 @@
 // The one description of a plan's steps, whoever runs them. It decides when a command is shown.
 
 import * as z from 'zod';
+import type { ApprovalRequestView } from '../api/incidents.ts';
 import { getCommandLocation, type LocatedPlan } from '../commands/location.ts';
 import { getPatchToCommit, renderCommand } from '../commands/render.ts';
-import { appendStatusLine } from '../commands/status-line.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import type { ConnectionInfo } from '../connectors/request.ts';
 import { listAllSteps, type Plan } from '../remediation/plan.ts';
-import type { ApprovalRequest, OperationRecord } from '../remediation/remediation.ts';
-import { CommandStep, hasRollback, type PlanStep } from '../remediation/step.ts';
-import { isReportedAsDone, UserSteps } from '../remediation/user-steps.ts';
+import type { OperationRecord } from '../remediation/remediation.ts';
+import { CommandStep, hasRollback, type PlanStep, UserSteps } from '../remediation/step.ts';
 import type { ValueSource } from '../remediation/value-source.ts';
+import { isReportedAsDone } from '../user-steps/report.ts';
+import { appendStatusLine } from '../user-steps/status-line.ts';
 
 /** A step as one reader sees it. All of its text is untrusted. */
 export const StepView = z.strictObject({
@@ -51,9 +52,9 @@ nameSchema({ StepView }, 'A step of a plan: who runs it, its command and its und
 
 /** A plan with the request that is about it, if there is one. */
 export type StepContext = LocatedPlan &
-  Pick<ApprovalRequest, 'userSteps' | 'objections' | 'seen' | 'report'> & {
+  Pick<ApprovalRequestView, 'userSteps' | 'objections' | 'seen' | 'report'> & {
     plan: Plan;
-    kind?: ApprovalRequest['kind'] | undefined;
+    kind?: ApprovalRequestView['kind'] | undefined;
     status?: string | undefined;
     acknowledged?: boolean | undefined;
     /** The `objections` that the reader has not acknowledged. By default, that is all of them. */

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { CallerCredential } from '../auth/principal.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import type { ApprovalRequest, Proposal } from '../remediation/remediation.ts';
+import type { Proposal, RequestBase } from '../remediation/remediation.ts';
 import { CitedText } from './reasoning.ts';
 
 export const QuestionRequest = z.strictObject({
@@ -63,7 +63,7 @@ export const isInProgress = ({ status, plan, to }: Question): boolean =>
  * Lists the open requests whose submitter a user can ask, oldest first. Nobody asks themselves, but an agent with a
  * token is someone other than the token's owner. A service token cannot put a request on hold, so it asks the LLM.
  */
-export function listSubmittedRequests<Request extends Omit<ApprovalRequest, 'encryptedToken'>>(
+export function listSubmittedRequests<Request extends Omit<RequestBase, 'encryptedToken'>>(
   { approvalRequests, proposals }: { approvalRequests: readonly Request[]; proposals: readonly Proposal[] },
   { id: user, credential }: { id: string; credential?: CallerCredential | undefined },
   now: Instant,

@@ -9,10 +9,9 @@ import { RunbookRef } from '../runbooks/definition.ts';
 import { ActionCall, DryRunResult, Opinion, Plan, Risk } from './plan.ts';
 import { PolicyDecision } from './policy.ts';
 import { SafetyLevel } from './safety.ts';
-import { StepOutput } from './step.ts';
+import { StepOutput, UserSteps } from './step.ts';
 import { listSubmitters, Submitted } from './submission.ts';
 import { FollowUp, Schedule } from './timing.ts';
-import { Taker, UserReport, UserSteps } from './user-steps.ts';
 
 /** The final result of a remediation, or `pending` while it is in progress. */
 export const RemediationOutcome = z.enum([
@@ -314,26 +313,14 @@ export type ApprovalStatus = z.infer<typeof ApprovalStatus>;
 nameSchema({ ApprovalStatus }, 'The status of an approval request.');
 
 /**
- * A request for a human decision on a plan. The workflow's task token is stored encrypted and is only ever sent back to
- * the workflow. `generation` increases when a retry supplies a new token.
+ * What every request to users has. The workflow's task token is stored encrypted and is only ever sent back to the
+ * workflow. `generation` increases when a retry supplies a new token.
  */
-export const ApprovalRequest = z.strictObject({
+export const RequestBase = z.strictObject({
   id: z.string(),
-  /** A `suggestion` asks a user to run the whole plan, and cannot be approved. */
-  kind: z.enum(['plan_approval', 'suggestion', 'confirmation']),
-  /** Set if it asks a user to run steps: those of a suggestion, or those at which a running plan has paused. */
-  userSteps: UserSteps.optional(),
-  /** What the policy has against the steps that a user is asked to run. A user acknowledges it to see their commands. */
-  objections: z.array(z.string()).min(1).optional(),
-  /** The users who have said that they will run the steps, in that order. */
-  takenBy: z.array(Taker).optional(),
-  /** The positions of the requested steps whose change Mendgate has seen, while it waits for the others. */
-  seen: z.array(z.int().min(0)).min(1).optional(),
-  /** Set with the status `done`, unless Mendgate saw the change before anybody reported it. */
-  report: UserReport.optional(),
   /** Why Mendgate withdrew it, as a clause. */
   withdrawnBecause: z.string().optional(),
-  /** The question, if `kind` is `confirmation`. The plan has then already started. */
+  /** The question of a plan that has already started. */
   confirmation: Confirmation.optional(),
   tenant: z.string(),
   /** The project of the incident. */
@@ -348,27 +335,16 @@ export const ApprovalRequest = z.strictObject({
   /** A four-letter code that is easy to type or read aloud. */
   code: z.string(),
   status: ApprovalStatus,
-  requiredApprovals: z.int().min(1),
-  approvals: z.array(z.string()),
   /** Set if the tenant had no other approver when this and each earlier request of the remediation opened. */
   onlyApprover: z.string().optional(),
-  /** Set if the approval needed single-approver mode. It counts only while the mode applies. */
-  approvedAlone: z.literal(true).optional(),
   openedAt: Instant,
   expiresAt: Instant,
   /** The reminders and escalations that are still to come, earliest first. */
   followUps: z.array(FollowUp).optional(),
   /** How many levels of the escalation chain have been asked. */
   escalationLevel: z.int().min(1).optional(),
-  schedule: Schedule.optional(),
-  /** Set if Mendgate must ask before it rolls the plan back, because an approver or the `recovery` setting says so. */
-  askBeforeRollback: z.literal(true).optional(),
   /** Set if the rejection chose to stop and keep the changes. */
   keepsChanges: z.boolean().optional(),
-  /** Set at a checkpoint whose step can be skipped: how many approvers that needs. */
-  approvalsToSkip: z.int().min(1).optional(),
-  /** Set if `approvals` are for skipping the step, not for running it. */
-  skipsStep: z.boolean().optional(),
   /** The edit that superseded this request. */
   replacedBy: PlanEdit.optional(),
   generation: z.int().min(1),
@@ -390,6 +366,29 @@ export const ApprovalRequest = z.strictObject({
       at: Instant,
     })
     .optional(),
+});
+export type RequestBase = z.infer<typeof RequestBase>;
+
+/** The approvals that a request needs and has. */
+export const Votes = z.strictObject({
+  requiredApprovals: z.int().min(1),
+  approvals: z.array(z.string()),
+  /** Set if the approval needed single-approver mode. It counts only while the mode applies. */
+  approvedAlone: z.literal(true).optional(),
+  /** Set at a checkpoint whose step can be skipped: how many approvers that needs. */
+  approvalsToSkip: z.int().min(1).optional(),
+  /** Set if `approvals` are for skipping the step, not for running it. */
+  skipsStep: z.boolean().optional(),
+});
+export type Votes = z.infer<typeof Votes>;
+
+/** A request for a decision that lets Mendgate run a plan, or that answers the question of a running one. */
+export const ApprovalRequest = RequestBase.extend({
+  kind: z.enum(['plan_approval', 'confirmation']),
+  ...Votes.shape,
+  schedule: Schedule.optional(),
+  /** Set if Mendgate must ask before it rolls the plan back, because an approver or the `recovery` setting says so. */
+  askBeforeRollback: z.literal(true).optional(),
 });
 export type ApprovalRequest = z.infer<typeof ApprovalRequest>;
 

@@ -222,6 +222,15 @@ export const PlanStep = z.discriminatedUnion('type', [
 export type PlanStep = z.infer<typeof PlanStep>;
 nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 
+/** The steps that a request asks a user to run or to undo, by their positions in the plan and in the order to do so. */
+export const UserSteps = z.strictObject({
+  direction: z.enum(['forward', 'rollback']),
+  positions: z.array(z.int().min(0)).min(1),
+  /** Set if the steps change nothing, and only their output is wanted. */
+  isRead: z.literal(true).exactOptional(),
+});
+export type UserSteps = z.infer<typeof UserSteps>;
+
 /** Whether a user runs a step. */
 export const isUserStep = (step: PlanStep | undefined): boolean => step?.byUser !== undefined;
 

@@ -2,7 +2,7 @@ import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeText } from '../../contracts/common/text.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -13,7 +13,7 @@ import { schemas } from '../platform/store/schemas.ts';
 export const cleanRemark = (text: string): string => redactText(sanitizeText(text));
 
 /** Counts the questions and answers of a request, and the comments that its incident has now. */
-export async function loadCommentCount(store: Store, request: ApprovalRequest): Promise<number> {
+export async function loadCommentCount(store: Store, request: AnyRequest): Promise<number> {
   const incident = await loadItem(store, schemas.incident, keys.incident(request.tenant, request.incident));
   return countComments({ ...request, comments: incident?.value.comments });
 }
@@ -25,7 +25,7 @@ export async function loadCommentCount(store: Store, request: ApprovalRequest): 
  */
 export async function assertCommentsSeen(
   store: Store,
-  request: ApprovalRequest,
+  request: AnyRequest,
   { verdict, seenComments }: DecisionRequest,
 ): Promise<void> {
   if (verdict !== 'approved' || (seenComments ?? 0) === (await loadCommentCount(store, request))) return;

@@ -1,6 +1,4 @@
-import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
-import { isReadPlan } from '../../contracts/remediation/step.ts';
-import type { UserSteps } from '../../contracts/remediation/user-steps.ts';
+import type { Confirmation } from '../../contracts/remediation/remediation.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { deriveApprovalId } from './requests.ts';
 
@@ -12,13 +10,6 @@ export const deriveCurrentRequestId = ({
   id: string;
   confirmation?: Pick<Confirmation, 'topic'> | undefined;
 }): string => (confirmation === undefined ? deriveApprovalId(id) : deriveId(id, 'confirmation', confirmation.topic));
-
-/** Returns the steps that a proposal's current request asks a user to run, if it does. */
-export function getRequestedSteps({ plan, policy, confirmation }: Proposal): UserSteps | undefined {
-  if (confirmation !== undefined) return confirmation.userSteps;
-  if (policy?.verdict !== 'suggest') return undefined;
-  return { direction: 'forward', positions: [...plan.steps.keys()], ...(isReadPlan(plan) && { isRead: true }) };
-}
 
 const interruptionPrefix = 'interruption ';
 

@@ -1,13 +1,8 @@
-import { type DecisionRequest, listUnconfirmed } from '../../contracts/api/approvals.ts';
+import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import {
-  type ApprovalRequest,
-  type Decision,
-  getAnswer,
-  getKeepChoice,
-  type Proposal,
-} from '../../contracts/remediation/remediation.ts';
+import { type Decision, getAnswer, getKeepChoice, type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest, Ballot } from '../../contracts/remediation/request.ts';
 import { parseInputs } from './inputs.ts';
 import { resolveSchedule } from './schedule.ts';
 
@@ -17,11 +12,11 @@ import { resolveSchedule } from './schedule.ts';
  * @throws MendgateError `Conflict` if there is no open question or the request has expired.
  */
 export function applyAnswer(options: {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: AnyRequest;
   message: string;
   by: string;
   now: string;
-}): ApprovalRequest & { question: string } {
+}): AnyRequest & { question: string } {
   const { approvalRequest, message, by, now } = options;
   const { question } = approvalRequest;
   if (approvalRequest.status !== 'info_needed' || question === undefined)
@@ -52,7 +47,7 @@ export function applyAnswer(options: {
  * @throws MendgateError `Conflict` if it is closed or expired, or `PreconditionFailed` if the plan changed.
  */
 export function assertDecidable(options: {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: AnyRequest;
   proposal: Proposal;
   /** The hash of the plan that the user reviewed. */
   planHash: string;
@@ -94,7 +89,7 @@ export function assertDecidable(options: {
 /** Asserts that a request can be decided, and that its plan has not started. */
 export function assertReplaceable(options: Parameters<typeof assertDecidable>[0]): void {
   assertDecidable(options);
-  if (options.approvalRequest.kind === 'confirmation')
+  if (options.approvalRequest.confirmation !== undefined)
     throw new MendgateError('Conflict', 'this plan has already started', 'Approve or reject the request to answer it.');
 }
 
@@ -105,7 +100,7 @@ export function assertReplaceable(options: Parameters<typeof assertDecidable>[0]
  * @see assertDecidable for the other errors.
  */
 export function selectAlternative(options: {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: AnyRequest;
   proposal: Proposal;
   planHash: string;
   action: string;
@@ -113,7 +108,7 @@ export function selectAlternative(options: {
   inputs?: Record<string, string> | undefined;
   by: string;
   now: string;
-}): ApprovalRequest {
+}): AnyRequest {
   const { approvalRequest, proposal, action, by, now } = options;
   assertReplaceable(options);
   if (options.inputs !== undefined) {
@@ -145,7 +140,7 @@ export function selectAlternative(options: {
  * @see assertDecidable for the other errors.
  */
 export function applyDecision(options: {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: Ballot;
   proposal: Proposal;
   request: DecisionRequest;
   user: User;
@@ -153,7 +148,7 @@ export function applyDecision(options: {
   now: string;
   /** Whether the kill switch is on. */
   stopped: boolean;
-}): { approvalRequest: ApprovalRequest; decision: Decision } {
+}): { approvalRequest: Ballot; decision: Decision } {
   const { proposal, request, user, now, stopped } = options;
   if (request.by !== undefined && request.by !== user.id)
     throw new MendgateError(
@@ -162,7 +157,7 @@ export function applyDecision(options: {
       'Decisions are recorded for the signed-in user. Omit the user name.',
     );
   assertDecidable({ ...options, planHash: request.planHash });
-  if (request.verdict === 'approved' && !request.skipStep && options.approvalRequest.userSteps !== undefined)
+  if (request.verdict === 'approved' && !request.skipStep && options.approvalRequest.kind === 'user_steps')
     throw new MendgateError(
       'Conflict',
       'a user runs this, so there is nothing to approve',
@@ -175,11 +170,8 @@ export function applyDecision(options: {
       `this plan needs a value for ${proposal.plan.inputs.map(({ name }) => name).join(', ')}`,
       `Run \`mendgate approvals edit ${approvalRequest.code} NAME=VALUE\`, then review the completed plan.`,
     );
-  if (
-    request.verdict === 'approved' &&
-    !request.confirm &&
-    listUnconfirmed({ kind: approvalRequest.kind, plan: proposal.plan }).length > 0
-  )
+  const needsConfirmation = approvalRequest.kind === 'plan_approval' && Boolean(proposal.plan.toConfirm?.length);
+  if (request.verdict === 'approved' && needsConfirmation && !request.confirm)
     throw new MendgateError(
       'Conflict',
       'this plan has an effect that is not known to be safe, which needs a separate confirmation',
@@ -230,7 +222,7 @@ export function applyDecision(options: {
 }
 
 /** Running a step and skipping it are separate votes, so an approval of one discards the approvals of the other. */
-function selectVote(approvalRequest: ApprovalRequest, { verdict, skipStep = false }: DecisionRequest): ApprovalRequest {
+function selectVote(approvalRequest: Ballot, { verdict, skipStep = false }: DecisionRequest): Ballot {
   const { approvalsToSkip, skipsStep = false } = approvalRequest;
   if (verdict !== 'approved' || skipStep === skipsStep) return approvalRequest;
   if (approvalsToSkip === undefined)
@@ -242,7 +234,7 @@ function selectVote(approvalRequest: ApprovalRequest, { verdict, skipStep = fals
   return { ...approvalRequest, skipsStep: skipStep, approvals: [], requiredApprovals: skipStep ? approvalsToSkip : 1 };
 }
 
-function assertChangesNothing({ confirmation }: ApprovalRequest, { verdict, keepChanges }: DecisionRequest): void {
+function assertChangesNothing({ confirmation }: Ballot, { verdict, keepChanges }: DecisionRequest): void {
   if (confirmation === undefined && verdict === 'approved')
     throw new MendgateError(
       'Conflict',
@@ -259,7 +251,7 @@ function assertChangesNothing({ confirmation }: ApprovalRequest, { verdict, keep
 }
 
 /** Counts a new question, and removes the answer to the previous one. */
-function recordQuestion(approvalRequest: ApprovalRequest, request: DecisionRequest): ApprovalRequest {
+function recordQuestion(approvalRequest: Ballot, request: DecisionRequest): Ballot {
   if (request.verdict !== 'need_more_info') return approvalRequest;
   const { response: _answer, ...rest } = approvalRequest;
   return { ...rest, questionsAndAnswers: (rest.questionsAndAnswers ?? 0) + 1 };
@@ -269,8 +261,8 @@ function recordQuestion(approvalRequest: ApprovalRequest, request: DecisionReque
 function getNextStatus(
   request: DecisionRequest,
   approvals: number,
-  approvalRequest: ApprovalRequest,
-): Pick<ApprovalRequest, 'status' | 'question'> {
+  approvalRequest: Ballot,
+): Pick<Ballot, 'status' | 'question'> {
   switch (request.verdict) {
     case 'rejected':
       return { status: 'rejected' };

@@ -1,18 +1,18 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
 import type { FollowUp } from '../../contracts/remediation/timing.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { canApprove } from './approvers.ts';
 import { requeueApprovalEmails } from './outbox.ts';
 
-type Deadlines = Pick<ApprovalRequest, 'expiresAt' | 'followUps'>;
+type Deadlines = Pick<AnyRequest, 'expiresAt' | 'followUps'>;
 
 /** Added to the last wait, so that the request has always expired when the task times out. */
 const expiryMarginSeconds = 60;
@@ -62,17 +62,26 @@ export function getWaitSeconds({ expiresAt, followUps = [] }: Deadlines, now: In
   return Math.ceil(secondsBetween(now, wakeAt));
 }
 
+const minWatchSeconds = 5;
+
+/**
+ * Returns the seconds until Mendgate looks again at the targets of a user's steps: one second for each minute since the remediation was
+ * opened. That keeps all its waits together within the Step Functions limit of 25,000 history events.
+ */
+export const getWatchDelay = (since: Instant, now: Instant): number =>
+  Math.max(minWatchSeconds, Math.ceil(secondsBetween(since, now) / 60));
+
 /** Leaves out the approvers whose escalation level has not been reached, unless the rest cannot meet the quorum. */
-export function selectAskedApprovers<T extends { id: string }>(request: ApprovalRequest, approvers: readonly T[]): T[] {
+export function selectAskedApprovers<T extends { id: string }>(request: AnyRequest, approvers: readonly T[]): T[] {
   const later = request.followUps?.flatMap(({ escalateTo }) => escalateTo?.users ?? []) ?? [];
   const asked = approvers.filter(({ id }) => !later.includes(id));
-  return asked.length >= request.requiredApprovals ? asked : [...approvers];
+  return asked.length >= toBallot(request).requiredApprovals ? asked : [...approvers];
 }
 
 /** Builds the notifications for an open request's due follow-ups. After downtime, all that are due become one message. */
 export async function buildFollowUps(
   store: Store,
-  stored: Stored<ApprovalRequest>,
+  stored: Stored<AnyRequest>,
   { title, now }: { title: string; now: Instant },
 ): Promise<Omit<ChangeSet<null>, 'output'>> {
   const request = stored.value;
@@ -82,17 +91,18 @@ export async function buildFollowUps(
   const levels = due.flatMap(({ escalateTo }) => escalateTo ?? []);
   const channels = [...new Set(levels.flatMap((level) => level.channels))];
   const isEscalation = levels.length > 0;
-  const next: ApprovalRequest = {
+  const next: AnyRequest = {
     ...request,
     followUps: followUps.slice(due.length),
     ...(isEscalation && { escalationLevel: escalationLevel + levels.length }),
   };
-  const votes = request.userSteps
-    ? 'not been run'
-    : `${request.approvals.length} of ${request.requiredApprovals} approvals`;
+  const votes =
+    request.kind === 'user_steps'
+      ? 'not been run'
+      : `${request.approvals.length} of ${request.requiredApprovals} approvals`;
   const message = `"${title}" has ${votes}, and request ${request.code} expires in ${formatDuration(secondsBetween(now, expiresAt))}`;
   const writes = [
-    updateItem(schemas.approvalRequest, stored, next),
+    updateItem(anyRequest, stored, next),
     queueAnnouncement({ tenant, id: incident }, id, {
       at: now,
       event: isEscalation ? 'approval_escalated' : 'reminder',

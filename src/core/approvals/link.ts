@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import type { Secrets } from '../platform/ports/configuration.ts';
 
@@ -151,7 +151,7 @@ function fromBase64Url(text: string): Uint8Array | undefined {
  */
 export function validateApprovalLink(
   parsed: ParsedLink,
-  context: { approvalRequest: ApprovalRequest; user: User; notification: NotificationRecord | undefined },
+  context: { approvalRequest: AnyRequest; user: User; notification: NotificationRecord | undefined },
 ): ApprovalLink {
   const { approvalRequest, user, notification } = context;
   if (parsed.is === 'forged') throw invalidLinkError('Forbidden');

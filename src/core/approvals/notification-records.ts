@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
@@ -7,7 +7,7 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
 
-type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id' | 'planHash'>;
+type ApprovalRef = Pick<AnyRequest, 'tenant' | 'incident' | 'id' | 'planHash'>;
 
 /** Derives a link's nonce deterministically, so that a resent email contains the same single-use link. */
 export const deriveLinkNonce = (approvalRequest: ApprovalRef, user: string): string =>

@@ -1,13 +1,21 @@
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import type { Stored } from '../platform/store/schemas.ts';
-import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
+import {
+  anyRequest,
+  createItem,
+  deleteItem,
+  type Stored,
+  schemas,
+  updateItem,
+  upsertItem,
+} from '../platform/store/schemas.ts';
 import { deriveApprovalId, deriveCallbackId, deriveNotificationId, isOpen } from './requests.ts';
 
-type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>;
+type ApprovalRef = Pick<AnyRequest, 'tenant' | 'incident' | 'id'>;
 
 const buildNotificationRow = ({ tenant, incident, id }: ApprovalRef, now: string): OutboxRow => ({
   kind: 'notify',
@@ -75,7 +83,7 @@ export async function withdrawApprovalRequests(
 ): Promise<Write[]> {
   const approvalRequests = await loadItems(
     store,
-    schemas.approvalRequest,
+    anyRequest,
     incidentPartition(tenant, incident),
     prefixes.approvalRequest,
   );
@@ -84,7 +92,12 @@ export async function withdrawApprovalRequests(
   );
   const writes = await Promise.all(
     open.map((request) =>
-      acknowledgeRequest(store, request, isOpen(request.value) ? { status: 'withdrawn' } : {}, now),
+      acknowledgeRequest(
+        store,
+        request,
+        isOpen(request.value) ? { ...request.value, status: 'withdrawn' } : request.value,
+        now,
+      ),
     ),
   );
   return writes.flat();
@@ -102,14 +115,14 @@ export async function queueCallback(store: Store, request: ApprovalRef, now: str
 /** Builds the writes that end a request whose result the workflow has, so that no callback is needed any more. */
 export async function acknowledgeRequest(
   store: Store,
-  stored: Stored<ApprovalRequest>,
-  changes: Partial<ApprovalRequest>,
+  stored: Stored<AnyRequest>,
+  next: AnyRequest,
   now: string,
 ): Promise<Write[]> {
   const { tenant, incident, id } = stored.value;
   const callback = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, deriveCallbackId(id)));
   return [
-    updateItem(schemas.approvalRequest, stored, { ...stored.value, ...changes, acknowledged: true }),
+    updateItem(anyRequest, stored, { ...next, acknowledged: true }),
     ...(callback ? [deleteItem(callback)] : []),
     ...(isOpen(stored.value) ? await queueFollowUpEmails(store, stored.value, now, 'ended') : []),
   ];
@@ -124,14 +137,10 @@ export async function cancelApprovalRequest(
 ): Promise<Write[]> {
   const { tenant, incident } = proposal;
   const approvalRequest = deriveApprovalId(proposal.id);
-  const stored = await loadItem(
-    store,
-    schemas.approvalRequest,
-    keys.approvalRequest(tenant, incident, approvalRequest),
-  );
+  const stored = await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, approvalRequest));
   if (stored?.value.status !== 'pending' && stored?.value.status !== 'info_needed') return [];
   return [
-    updateItem(schemas.approvalRequest, stored, { ...stored.value, status: 'withdrawn', withdrawnBecause: reason }),
+    updateItem(anyRequest, stored, { ...stored.value, status: 'withdrawn', withdrawnBecause: reason }),
     await queueCallback(store, stored.value, now),
     ...(await queueFollowUpEmails(store, stored.value, now, 'ended')),
   ];

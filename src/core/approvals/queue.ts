@@ -1,10 +1,10 @@
 import { Severity } from '../../contracts/alerts/alert.ts';
 import { Risk } from '../../contracts/remediation/plan.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { Item, Store } from '../platform/ports/storage.ts';
 import { approvalOrderPrefix, approvalRankPrefix, indexes } from '../platform/store/keys.ts';
 import { parseList } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest } from '../platform/store/schemas.ts';
 
 /** Selects a page of the open approval requests. */
 export interface QueueQuery {
@@ -26,7 +26,7 @@ export interface QueueQuery {
 export async function readApprovalQueue(
   store: Pick<Store, 'queryIndex'>,
   { tenant, projects, limit, cursor = '00', sort }: QueueQuery,
-): Promise<{ items: ApprovalRequest[]; cursor: string | null }> {
+): Promise<{ items: AnyRequest[]; cursor: string | null }> {
   const list = indexes.approvalRequests(tenant);
   const found: Item[] = [];
   const toPosition = sort === 'risk' ? swapRanks : (key: string) => key;
@@ -38,7 +38,7 @@ export async function readApprovalQueue(
     if (found.length > limit) break;
   }
   return {
-    items: parseList(schemas.approvalRequest, found.slice(0, limit)).map(({ value }) => value),
+    items: parseList(anyRequest, found.slice(0, limit)).map(({ value }) => value),
     cursor: found[limit]?.order ?? null,
   };
 }

@@ -1,13 +1,14 @@
 import type { User } from '../../contracts/auth/user.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
-import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest, Ballot } from '../../contracts/remediation/request.ts';
 import { hasSelfSignIn } from '../platform/access/auth/email-sign-in.ts';
 import type { Site } from '../platform/ports/configuration.ts';
 import type { Item, Store } from '../platform/ports/storage.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { iterateIndex, loadItems, parseList } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { loadStoredSetting } from '../platform/store/settings.ts';
 import { canApprove, selectPlanApprovers } from './approvers.ts';
 
@@ -22,7 +23,7 @@ export interface Roster {
   hasSelfSignIn: boolean;
 }
 
-type QuorumTerms = Pick<ApprovalRequest, 'requiredApprovals' | 'openedAt' | 'onlyApprover'>;
+type QuorumTerms = Pick<Ballot, 'requiredApprovals' | 'openedAt' | 'onlyApprover'>;
 
 /**
  * Reads the users from an index, and the newest approvers from their records, because on AWS the index can lag behind.
@@ -59,7 +60,7 @@ export async function findOnlyApprover(store: Store, proposal: Proposal): Promis
   const only = (await loadRoster(store, tenant)).onlyApprover;
   if (only === undefined) return undefined;
   const pk = incidentPartition(tenant, incident);
-  const earlier = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
+  const earlier = await loadItems(store, anyRequest, pk, prefixes.approvalRequest);
   return earlier.some(({ value }) => value.remediation === remediation && value.onlyApprover !== only)
     ? undefined
     : only;
@@ -71,13 +72,13 @@ const getSingleApprover = (roster: Roster, { onlyApprover }: Pick<QuorumTerms, '
 /** Whether single-approver mode lets a user approve a request now: they were the only approver, and still are. */
 export const isSingleApprover = async (
   store: Store,
-  request: Pick<ApprovalRequest, 'tenant' | 'onlyApprover'>,
+  request: Pick<AnyRequest, 'tenant' | 'onlyApprover'>,
   user: string,
 ): Promise<boolean> =>
   request.onlyApprover === user && getSingleApprover(await loadRoster(store, request.tenant), request) === user;
 
 /** Returns an open request as single-approver mode treats it. An approval from before the mode must be given again. */
-export const waiveQuorum = <T extends Pick<ApprovalRequest, 'approvalsToSkip'>>(request: T) => ({
+export const waiveQuorum = <T extends Pick<Ballot, 'approvalsToSkip'>>(request: T) => ({
   ...request,
   approvals: [],
   requiredApprovals: 1,

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { requireItem } from '../platform/store/read.ts';
-import { type Stored, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, type Stored, schemas } from '../platform/store/schemas.ts';
 
 /** Excludes vowels and similar-looking characters, so codes are easy to read and do not spell words. */
 const alphabet = 'bcdfghjkmnpqrstvwxz23456789';
@@ -16,7 +16,7 @@ export function deriveShortCode(id: string): string {
 }
 
 /** Returns the public name of an approval request. It includes the incident id, so a lookup needs no index. */
-export const formatApprovalName = (approvalRequest: Pick<ApprovalRequest, 'incident' | 'id'>): string =>
+export const formatApprovalName = (approvalRequest: Pick<AnyRequest, 'incident' | 'id'>): string =>
   `${approvalRequest.incident}.${approvalRequest.id}`;
 
 /**
@@ -24,7 +24,7 @@ export const formatApprovalName = (approvalRequest: Pick<ApprovalRequest, 'incid
  *
  * @throws MendgateError `NotFound` if the name is invalid or unknown.
  */
-export async function getApprovalRequest(store: Store, tenant: string, name: string): Promise<Stored<ApprovalRequest>> {
+export async function getApprovalRequest(store: Store, tenant: string, name: string): Promise<Stored<AnyRequest>> {
   const [incident, id, extra] = name.split('.');
   if (incident === undefined || id === undefined || extra !== undefined)
     throw new MendgateError(
@@ -32,20 +32,17 @@ export async function getApprovalRequest(store: Store, tenant: string, name: str
       `pending approval request ${name} not found`,
       'Run `mendgate approvals list` to see pending requests. A decided one needs its full name, INCIDENT.REQUEST.',
     );
-  return requireItem(
-    store,
-    schemas.approvalRequest,
-    keys.approvalRequest(tenant, incident, id),
-    `approval request ${name}`,
-  );
+  return requireItem(store, anyRequest, keys.approvalRequest(tenant, incident, id), `approval request ${name}`);
 }
 
 /** Loads the proposal that an approval request is about. */
-export const requireProposal = (store: Store, { tenant, incident, proposal }: ApprovalRequest) =>
-  requireItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal), `proposal ${proposal}`);
+export const requireProposal = (
+  store: Store,
+  { tenant, incident, proposal }: Pick<AnyRequest, 'tenant' | 'incident' | 'proposal'>,
+) => requireItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal), `proposal ${proposal}`);
 
 /** Whether a request has no result yet. It may be past its expiry. */
-export const isOpen = ({ status }: Pick<ApprovalRequest, 'status'>): boolean =>
+export const isOpen = ({ status }: Pick<AnyRequest, 'status'>): boolean =>
   status === 'pending' || status === 'info_needed';
 
 /** Derives the id of a proposal's only approval request. */

@@ -1,7 +1,8 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, formatUtcMinute, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Ballot } from '../../contracts/remediation/request.ts';
 import { formatSchedule, type Schedule } from '../../contracts/remediation/timing.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -27,11 +28,7 @@ function toSchedule({ runAt, runBefore }: DecisionRequest): Schedule | undefined
  *
  * @throws MendgateError `InvalidInput` for an unusable time, or `Conflict` if the time was already set or has passed.
  */
-export function resolveSchedule(
-  request: ApprovalRequest,
-  decision: DecisionRequest,
-  now: Instant,
-): Schedule | undefined {
+export function resolveSchedule(request: Ballot, decision: DecisionRequest, now: Instant): Schedule | undefined {
   const wanted = toSchedule(decision);
   const { schedule } = request;
   if (schedule === undefined) {
@@ -50,7 +47,7 @@ export function resolveSchedule(
   return schedule;
 }
 
-function assertSchedulable({ kind }: ApprovalRequest, { runAt, runBefore }: Schedule, now: Instant): void {
+function assertSchedulable({ kind }: Ballot, { runAt, runBefore }: Schedule, now: Instant): void {
   if (kind !== 'plan_approval')
     throw new MendgateError('InvalidInput', 'this plan has already started', 'Answer the question without a time.');
   if (runAt <= now)

@@ -12,7 +12,8 @@ import { listCredentialHolders, type Principal } from '../../contracts/auth/prin
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, type Ballot, fromBallot, toBallot } from '../../contracts/remediation/request.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
@@ -22,7 +23,7 @@ import { commit } from '../platform/store/commit.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { requireApprover } from './approvers.ts';
 import { assertCommentsSeen, cleanRemark } from './comments.ts';
@@ -100,8 +101,8 @@ export async function submitDecision(
     const isAlone = isOwnApproval && (await isSingleApprover(store, approvalRequest.value, user.id));
     const tally =
       request.verdict === 'approved' && isOpen(approvalRequest.value)
-        ? await tallyApprovals(ports, approvalRequest.value, proposal.value)
-        : { request: approvalRequest.value, voters: [], unsigned: [] };
+        ? await tallyApprovals(ports, toBallot(approvalRequest.value), proposal.value)
+        : { request: toBallot(approvalRequest.value), voters: [], unsigned: [] };
     const approvers = isAlone ? [] : tally.voters;
     const vote = {
       approvalRequest: approvalRequest.value,
@@ -138,7 +139,7 @@ export async function submitDecision(
     });
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
     const status =
-      approvalRequest.value.kind !== 'confirmation' &&
+      approvalRequest.value.confirmation === undefined &&
       (decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected')
         ? decided.approvalRequest.status
         : proposal.value.status;
@@ -155,7 +156,7 @@ export async function submitDecision(
         checkUnchanged(storedUser),
         // The current user may have approved earlier, and a transaction cannot include an item twice.
         ...approvers.filter(({ vote }) => vote.by !== user.id).map((approver) => checkUnchanged(approver.user)),
-        updateItem(schemas.approvalRequest, approvalRequest, decided.approvalRequest),
+        updateItem(anyRequest, approvalRequest, fromBallot(decided.approvalRequest)),
         createItem(schemas.decision, keys.decision(tenant, incident, id), { ...decided.decision, ...proof }),
         ...authorization,
         ...(request.verdict === 'rejected' && approvalRequest.value.confirmation === undefined
@@ -201,7 +202,7 @@ export async function submitDecision(
 /** The guardrails can change while a request is open, and the check before the plan runs would then refuse it. */
 async function assertWithinGuardrails(
   settings: Ports['settings'],
-  request: ApprovalRequest,
+  request: AnyRequest,
   { plan }: Proposal,
 ): Promise<void> {
   if (request.kind !== 'plan_approval' || !isOpen(request)) return;
@@ -215,11 +216,7 @@ async function assertWithinGuardrails(
 }
 
 /** An approval that would count without single-approver mode does not lapse with it. */
-function prepareSingleApproval(
-  open: ApprovalRequest,
-  proposal: Proposal,
-  { skipStep }: DecisionRequest,
-): ApprovalRequest {
+function prepareSingleApproval(open: Ballot, proposal: Proposal, { skipStep }: DecisionRequest): Ballot {
   const required = (skipStep && open.approvalsToSkip) || open.requiredApprovals;
   const needsMode = required > 1 || listAuthors(proposal).length > 0;
   return { ...waiveQuorum(open), ...(needsMode && { approvedAlone: true }) };
@@ -262,10 +259,10 @@ export async function submitBatchDecision(
       continue;
     }
     try {
-      const { kind, status } = (await getApprovalRequest(store, tenant, name)).value;
+      const { confirmation, status } = (await getApprovalRequest(store, tenant, name)).value;
       if (verdict === 'approved' && status === 'info_needed')
         throw new MendgateError('Conflict', 'a question about this plan has no answer yet', 'Decide on it separately.');
-      if (kind === 'confirmation')
+      if (confirmation !== undefined)
         throw new MendgateError('Conflict', 'this request is a question about a running plan', 'Answer it separately.');
       const decision = { verdict, planHash, ...(reason !== undefined && { reason }) };
       decided.push(await submitDecision(ports, { user, name, request: decision, key: undefined }));
@@ -323,7 +320,7 @@ export async function submitReplacement(
       output: { approvalRequest: formatApprovalName(next), action, by: user.id },
       writes: [
         checkUnchanged(storedUser),
-        updateItem(schemas.approvalRequest, approvalRequest, next),
+        updateItem(anyRequest, approvalRequest, next),
         ...(await buildPlanVeto(store, { tenant, incident }, approvalRequest.value.proposal, now)),
         await queueCallback(store, approvalRequest.value, now),
         ...(await queueFollowUpEmails(store, approvalRequest.value, now, 'ended')),
@@ -341,8 +338,8 @@ export async function submitReplacement(
   });
 }
 
-type Review = { approvalRequest: ApprovalRequest; proposal: Proposal; by: string; now: string };
-type Replacement = Pick<AuditEntryDraft, 'event' | 'detail'> & { next: ApprovalRequest; action: string };
+type Review = { approvalRequest: AnyRequest; proposal: Proposal; by: string; now: string };
+type Replacement = Pick<AuditEntryDraft, 'event' | 'detail'> & { next: AnyRequest; action: string };
 
 const replaceWithAlternative = (review: Review, request: AlternativeRequest): Replacement => ({
   next: selectAlternative({ ...review, ...request }),
@@ -368,6 +365,6 @@ async function replaceWithEdit(store: Store, review: Review, request: EditReques
     next: { ...approvalRequest, status: 'superseded', replacedBy },
     action,
     event: 'plan_edited',
-    detail: { type: 'plan', before, edit: request.params, message: notes, voided: approvalRequest.approvals },
+    detail: { type: 'plan', before, edit: request.params, message: notes, voided: toBallot(approvalRequest).approvals },
   };
 }

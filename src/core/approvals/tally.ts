@@ -5,7 +5,8 @@ import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AuthorizationStatement, Vote } from '../../contracts/remediation/authorization.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Ballot } from '../../contracts/remediation/request.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -31,14 +32,14 @@ type SigningPorts = Pick<Ports, 'store' | 'settings' | 'signer'>;
 /** The state of an open request before an approval. */
 export interface Tally {
   /** The request with the terms of the settings and of the signed votes, in place of those that it states itself. */
-  request: ApprovalRequest;
+  request: Ballot;
   /** The earlier approvers whose votes are signed and still count. */
   voters: Voter[];
   /** The users whom the request lists as approvers, although no signed vote is theirs. */
   unsigned: string[];
 }
 
-const getRequestSubject = ({ confirmation }: ApprovalRequest): string =>
+const getRequestSubject = ({ confirmation }: Ballot): string =>
   confirmation ? getAnswerSubject(confirmation.topic) : 'plan';
 
 /**
@@ -46,7 +47,7 @@ const getRequestSubject = ({ confirmation }: ApprovalRequest): string =>
  *
  * @throws MendgateError `Unavailable` if there is one, and the key cannot be read now.
  */
-export async function tallyApprovals(ports: SigningPorts, stored: ApprovalRequest, proposal: Proposal): Promise<Tally> {
+export async function tallyApprovals(ports: SigningPorts, stored: Ballot, proposal: Proposal): Promise<Tally> {
   const signed = await loadSignedApprovals(ports, stored, proposal);
   const { voters } = signed ? await countVotes(ports.store, signed) : { voters: [] };
   const skipsStep = signed?.permits.type === 'answer' && signed.permits.choice === 'skipped';
@@ -69,7 +70,7 @@ export async function tallyApprovals(ports: SigningPorts, stored: ApprovalReques
 
 async function loadSignedApprovals(
   { store, signer }: SigningPorts,
-  request: ApprovalRequest,
+  request: Ballot,
   proposal: Proposal,
 ): Promise<AuthorizationStatement | undefined> {
   const authorization = (await loadAuthorization(store, proposal, getRequestSubject(request)))?.value;
@@ -98,7 +99,7 @@ export const castVote = ({ id, credential, revocations = 0 }: Principal, at: Ins
 /** A decision that has been applied to its request. */
 interface SignedDecision {
   /** The request after the decision. */
-  request: ApprovalRequest;
+  request: Ballot;
   proposal: Proposal;
   decision: DecisionRequest;
   vote: Vote;
@@ -145,7 +146,7 @@ export async function signDecision(
 /** A freeze does not count here. A plan can be approved to run after it, and the executor checks for it. */
 async function assertApprovable(
   ports: SigningPorts,
-  { kind }: ApprovalRequest,
+  { kind }: Ballot,
   proposal: Proposal,
   { skipStep }: DecisionRequest,
 ): Promise<void> {

@@ -1,6 +1,7 @@
 import type { ApprovalRequestView, ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { assessQuorum, type Roster, waiveQuorum } from './quorum.ts';
@@ -12,9 +13,9 @@ const excludedStatuses: ReadonlySet<ApprovalStatus> = new Set(['superseded', 'wi
 /** Summarizes an incident's approval requests by status. */
 export function summarizeApprovals(options: {
   incident: Incident;
-  approvalRequests: readonly Omit<ApprovalRequest, 'encryptedToken'>[];
+  approvalRequests: readonly ApprovalRequestView[];
   proposals: readonly Proposal[];
-  formatName(approvalRequest: Pick<ApprovalRequest, 'incident' | 'id'>): string;
+  formatName(approvalRequest: Pick<AnyRequest, 'incident' | 'id'>): string;
 }): ApprovalSummary {
   const { incident, approvalRequests, proposals, formatName } = options;
   const countByStatus = (status: ApprovalStatus) =>
@@ -45,17 +46,31 @@ export function summarizeApprovals(options: {
   };
 }
 
-/** Builds the API view of a request: without its task token, and with who can approve it now if it is open. */
+/** Returns what the API shows of a stored request. It has one shape for both types, and no task token. */
+export function toRequestFields(request: AnyRequest): ApprovalRequestView {
+  const { encryptedToken: _token, ...ballot } = toBallot(request);
+  if (ballot.kind !== 'user_steps') return ballot;
+  const { skip: _skip, objections, takenBy, seen, ...fields } = ballot;
+  return {
+    ...fields,
+    kind: fields.confirmation ? 'confirmation' : 'suggestion',
+    ...(objections.length > 0 && { objections }),
+    ...(takenBy.length > 0 && { takenBy }),
+    ...(seen.length > 0 && { seen }),
+  };
+}
+
+/** Builds the API view of a request, with who can approve it now if it is open. */
 export async function toRequestView(
   store: Store,
-  request: ApprovalRequest,
+  request: AnyRequest,
   proposal: Proposal | undefined,
   roster: Roster | undefined,
 ): Promise<ApprovalRequestView> {
-  const { encryptedToken: _token, ...view } = request;
+  const view = toRequestFields(request);
   // A decision is signed for this hash, so it must be that of the plan which is shown with it.
   if (isOpen(request) && proposal !== undefined) view.planHash = computePlanHash(proposal.plan, proposal.cluster);
-  if (!isOpen(request) || request.userSteps || proposal === undefined || roster === undefined) return view;
+  if (!isOpen(request) || request.kind === 'user_steps' || proposal === undefined || roster === undefined) return view;
   const quorum = await assessQuorum(store, roster, request, proposal);
   return { ...(quorum.singleApprover === undefined ? view : waiveQuorum(view)), ...quorum };
 }

@@ -1,6 +1,7 @@
 import { describeCredential, listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import type { Decision } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { listSubmitters, type Submitted } from '../../contracts/remediation/submission.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -12,7 +13,7 @@ import type { Voter } from './validity.ts';
 export type VoteProof = { credential?: string; countsAs?: string[] };
 
 interface Vote {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: AnyRequest;
   voter: Principal;
   verdict: Decision['verdict'];
   /** Set if the plan was submitted through the API. */

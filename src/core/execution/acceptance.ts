@@ -4,6 +4,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Authorization, AuthorizationStatement } from '../../contracts/remediation/authorization.ts';
 import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
+import { toBallot } from '../../contracts/remediation/request.ts';
 import { isSuggested } from '../../contracts/remediation/step.ts';
 import {
   getAnswerSubject,
@@ -19,7 +20,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { executionPartition, incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem, loadItems } from '../platform/store/read.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, createItem, schemas } from '../platform/store/schemas.ts';
 import { isSignedBy, KeyUnavailableError, readPublicKey } from '../platform/store/signatures.ts';
 
 /** A plan's records claim a permission that no deciding function has signed. */
@@ -100,8 +101,8 @@ function assertValid(publicKey: string, { statement, signature }: Authorization,
 async function listClaimedSubjects(store: Store, proposal: Proposal): Promise<string[]> {
   const { tenant, incident, plan, confirmation, stopRequest } = proposal;
   const key = keys.approvalRequest(tenant, incident, deriveCurrentRequestId(proposal));
-  const request = confirmation && (await loadItem(store, schemas.approvalRequest, key))?.value;
-  const answer = request && getPermission({ ...request, confirmation });
+  const request = confirmation && (await loadItem(store, anyRequest, key))?.value;
+  const answer = request && getPermission({ ...toBallot(request), confirmation });
   return [
     ...(isSuggested(plan) ? [] : ['plan']),
     ...(answer ? [getSubject(answer)] : []),

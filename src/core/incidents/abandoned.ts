@@ -1,6 +1,6 @@
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -8,7 +8,7 @@ import type { Workflows } from '../platform/ports/workflows.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import { parseItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, parseItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 import { trackTemporaryChanges } from '../temporary-changes/track.ts';
 import { buildEnding, combine, fromStep, loadRemediations } from './transitions.ts';
@@ -32,7 +32,7 @@ export async function escalateAbandonedIncidents(
   const before = addSeconds(now, -graceSeconds);
   // An execution that ended between a backup and its restore does not report that again.
   const restoredAt = (await loadItem(store, schemas.restore, keys.restore(tenant)))?.value.at ?? '';
-  const isOnSchedule = (request: ApprovalRequest) =>
+  const isOnSchedule = (request: AnyRequest) =>
     isOpen(request) && request.openedAt > restoredAt && (request.followUps?.[0]?.at ?? request.expiresAt) > before;
   let [calls, escalated] = [0, 0];
   const status: Workflows['status'] = (machine, name) => {
@@ -44,7 +44,7 @@ export async function escalateAbandonedIncidents(
     const { incident, since } = parseItem(schemas.active, item).value;
     if (since > before) return;
     const pk = incidentPartition(tenant, incident);
-    const requests = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
+    const requests = await loadItems(store, anyRequest, pk, prefixes.approvalRequest);
     if (requests.some(({ value }) => isOnSchedule(value))) return;
     const reason = 'the workflow ended without a result; investigate manually';
     const options = { tenant, incident, now, reason, by: 'sweep' } as const;

@@ -1,19 +1,22 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
+import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
 import { describeHeader, type Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { presentPlan } from '../planning/diff.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { loadOverview } from './details.ts';
-import { omitObjectedCommands } from './objections.ts';
 
 type Readers = Parameters<typeof loadOverview>[2];
 
@@ -25,7 +28,7 @@ type Readers = Parameters<typeof loadOverview>[2];
  */
 export async function loadApprovalDetails(
   { store, site }: Pick<Ports, 'store' | 'site'>,
-  request: ApprovalRequest,
+  request: AnyRequest,
   { roster, readers = 'users', viewer }: { roster?: Roster | undefined; readers?: Readers; viewer?: string } = {},
 ): Promise<ApprovalDetails> {
   const [{ value: proposal }, incident] = await Promise.all([
@@ -39,7 +42,7 @@ export async function loadApprovalDetails(
   // Every reader must know which steps a rollback would undo. Such a question shows the output of none.
   const needsOperations = readers === 'users' || request.confirmation?.approved.next === 'roll_back';
   const operations = request.confirmation && needsOperations ? await loadProposalOperations(store, proposal) : [];
-  const decisions = await loadDecisions(store, request);
+  const decisions = await loadDecisions(store, view);
   const records = { done, operations, decisions, viewer };
   const details = toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, records);
   return omitObjectedCommands(details, [details]);
@@ -48,7 +51,7 @@ export async function loadApprovalDetails(
 /** Like `loadApprovalDetails`, for a request that is shown by itself, and so starts with its incident's header. */
 export async function loadApprovalWithHeader(
   ports: Pick<Ports, 'store' | 'site'>,
-  request: ApprovalRequest,
+  request: AnyRequest,
   options: { readers?: Readers; viewer?: string } = {},
 ): Promise<ApprovalDetails & { header: Header }> {
   const { tenant, incident: id } = request;
@@ -61,7 +64,7 @@ export async function loadApprovalWithHeader(
 }
 
 /** Most requests in a list have no decision yet, which saves the read. */
-async function loadDecisions(store: Store, { tenant, incident, approvals, question, status }: ApprovalRequest) {
+async function loadDecisions(store: Store, { tenant, incident, approvals, question, status }: ApprovalRequestView) {
   if (approvals.length === 0 && question === undefined && status !== 'rejected') return [];
   const stored = await listItems(store, schemas.decision, incidentPartition(tenant, incident), prefixes.decision);
   return stored.map(({ value }) => value);
@@ -79,4 +82,21 @@ async function loadDone(store: Store, incident: Incident, proposal: Proposal, re
   // Plans that were opened together, as by one submission, are not earlier attempts of each other.
   const siblings = remediations.filter((item) => item !== own && item.openedAt === own?.openedAt).map(({ id }) => id);
   return (await loadOverview(store, incident, readers, siblings)).done;
+}
+
+/**
+ * Removes from a response the commands that its reader must first acknowledge objections to. A command is in its step,
+ * and also in the parameters of its plan and its finding.
+ *
+ * @param requests - The requests in the response, as its reader sees them.
+ */
+export function omitObjectedCommands<T>(response: T, requests: readonly Pick<ApprovalDetails, 'plan' | 'steps'>[]): T {
+  const commands = requests
+    .flatMap(({ plan, steps }) =>
+      steps.map(({ number, withheld }) => withheld === 'objections' && plan.steps[number - 1]),
+    )
+    .flatMap((step) => (step && step.type === 'command' ? [step.command ?? [], step.undo ?? []].flat() : []));
+  const visit: ChildMapper = (value, name) =>
+    name !== '' && commands.some((command) => isJsonEqual(command, value)) ? omitField : mapChildren(value, visit);
+  return commands.length === 0 ? response : (visit(response, '') as T);
 }

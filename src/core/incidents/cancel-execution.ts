@@ -9,7 +9,7 @@ import { buildPlanVeto, buildVeto, isVetoed } from '../approvals/vetoes.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { commit } from '../platform/store/commit.ts';
-import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildOutcome } from './outcome.ts';
 import { loadRemediationContext } from './remediation.ts';
 import { buildEntry, combine, stopPlanHint } from './transitions.ts';
@@ -59,7 +59,7 @@ export async function cancelExecution(
     const writes = [
       checkUnchanged(approver),
       ...veto,
-      updateItem(schemas.approvalRequest, request, { ...request.value, status: 'withdrawn' }),
+      updateItem(anyRequest, request, { ...request.value, status: 'withdrawn' }),
       updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, status: 'withdrawn' }),
       updateItem(schemas.remediation, context.remediation, ended),
     ];

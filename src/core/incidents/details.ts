@@ -12,7 +12,7 @@ import type { Site } from '../platform/ports/configuration.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadTemporaryChanges } from '../temporary-changes/records.ts';
 import { loadIncidentChanges } from './changes.ts';
@@ -89,7 +89,7 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
       listItems(store, schemas.finding, pk, prefixes.finding),
       listItems(store, schemas.remediation, pk, prefixes.remediation),
       listItems(store, schemas.proposal, pk, prefixes.proposal),
-      listItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      listItems(store, anyRequest, pk, prefixes.approvalRequest),
       listItems(store, schemas.decision, pk, prefixes.decision),
       loadIncidentOperations(store, incident.tenant, incident.id, listItems),
     ]);

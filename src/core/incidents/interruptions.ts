@@ -14,7 +14,7 @@ import { decideAgain } from '../learning/track-record.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest } from '../platform/store/schemas.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { buildConfirmationWrites, type RemediationContext } from './remediation.ts';
 
@@ -47,8 +47,7 @@ export async function buildInterruption(
 ): Promise<Write[]> {
   const { tenant, incident, id, interruptions = 0 } = context.proposal.value;
   const request = deriveCurrentRequestId({ id, confirmation: { topic: getInterruptionTopic(interruptions) } });
-  const latest = (await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, request)))
-    ?.value;
+  const latest = (await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, request)))?.value;
   if (interruptions > 0 && (latest === undefined || isOpen(latest))) return [];
   const proposal = { ...context.proposal, value: { ...context.proposal.value, interruptions: interruptions + 1 } };
   const confirmation = { ...question, topic: getInterruptionTopic(interruptions + 1) };

@@ -2,13 +2,13 @@ import type { PendingAction } from '../../contracts/api/reviews.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getStatusName } from '../../contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { listItems } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest } from '../platform/store/schemas.ts';
 import { loadApprovalDetails } from './approval-details.ts';
 
 /** Lists what an incident needs from users. The list is derived from its records, so it cannot disagree with them. */
@@ -20,12 +20,7 @@ export async function listPendingActions(
 ): Promise<PendingAction[]> {
   const { store } = ports;
   const { tenant, id, review, triage, reason } = incident;
-  const requests = await listItems(
-    store,
-    schemas.approvalRequest,
-    incidentPartition(tenant, id),
-    prefixes.approvalRequest,
-  );
+  const requests = await listItems(store, anyRequest, incidentPartition(tenant, id), prefixes.approvalRequest);
   const actions: PendingAction[] = [];
   if (review !== undefined && triage !== undefined)
     actions.push({ name: 'review_triage', expiresAt: review.expiresAt ?? null, triage });
@@ -40,7 +35,7 @@ export async function listPendingActions(
 }
 
 /** Returns the name by which an open approval request is answered. */
-export function getActionName({ kind, escalationLevel }: ApprovalRequest) {
-  if (kind === 'confirmation') return 'confirm_step';
+export function getActionName({ confirmation, escalationLevel }: AnyRequest) {
+  if (confirmation) return 'confirm_step';
   return escalationLevel ? 'approve_policy' : 'review_resolution';
 }

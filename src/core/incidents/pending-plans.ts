@@ -2,13 +2,14 @@
 
 import type { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type ApprovalRequest, isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { isReadPlan } from '../../contracts/remediation/step.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems } from '../platform/store/read.ts';
-import { type Stored, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, type Stored, schemas } from '../platform/store/schemas.ts';
 import type { FollowUp } from './llm-state.ts';
 import { buildReinvestigation, loadRemediations, type Origin, type Transition } from './transitions.ts';
 
@@ -42,7 +43,7 @@ export async function prepareReplacement(
   const ids = remediations.map(({ value }) => value.proposal);
   const pending = (await loadProposals(store, incident.value)).filter(({ id }) => ids.includes(id));
   const partition = incidentPartition(incident.value.tenant, incident.value.id);
-  const requests = await loadItems(store, schemas.approvalRequest, partition, prefixes.approvalRequest);
+  const requests = await loadItems(store, anyRequest, partition, prefixes.approvalRequest);
   const hasUserWork =
     remediations.some(({ value }) => value.source.type !== 'finding') ||
     requests.some(({ value }) => ids.includes(value.proposal) && hasResponse(value)) ||
@@ -73,8 +74,9 @@ function getNextAttempt(proposals: readonly Proposal[]): number {
   return Math.max(1, ...proposals.map((proposal) => proposal.attempt + Number(isSpent(proposal))));
 }
 
-const hasResponse = ({ status, approvals, takenBy, seen }: ApprovalRequest): boolean =>
-  status !== 'pending' || approvals.length > 0 || (takenBy ?? seen) !== undefined;
+const hasResponse = (request: AnyRequest): boolean =>
+  request.status !== 'pending' ||
+  (request.kind === 'user_steps' ? [...request.takenBy, ...request.seen] : request.approvals).length > 0;
 
 const isFromUser = ({ alternative, hasSuppliedInputs, askedBy = [] }: Proposal): boolean =>
   alternative > 0 || hasSuppliedInputs === true || askedBy.length > 0;

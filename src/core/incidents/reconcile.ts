@@ -7,7 +7,6 @@ import { isHealthyAgain, type Remediation } from '../../contracts/remediation/re
 import { hasFixFailed, type Verification } from '../../contracts/remediation/verification.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
-import { getSecondsToNotice } from '../execution/user-steps.ts';
 import { wasDisturbed } from '../execution/verification/controls.ts';
 import { isRechecked } from '../execution/verification/schedule.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -16,7 +15,7 @@ import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { reconciliationId } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { findOtherOutage } from './other-faults.ts';
 import { claimResolutionCheck, describeClosing, getResolutionTime, needsOwnReading } from './resolution.ts';
 import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
@@ -32,6 +31,7 @@ import {
   type Transition,
   withChanges,
 } from './transitions.ts';
+import { getSecondsToNotice } from './waits.ts';
 
 /** Each further investigation waits this much longer after the last, so that a stream of alerts cannot cause a loop. */
 const backoffStepSeconds = 30;
@@ -173,8 +173,8 @@ async function loadNoticeSeconds(store: Store, remediations: readonly Remediatio
   for (const remediation of remediations.filter(({ status }) => status === 'waiting')) {
     const { tenant, incident, proposal } = remediation;
     const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal));
-    const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
-    if (request?.kind !== 'suggestion') continue;
+    const request = (await loadItem(store, anyRequest, key))?.value;
+    if (request?.kind !== 'user_steps') continue;
     seconds = Math.max(
       seconds,
       getSecondsToNotice((await requireProposal(store, request)).value.plan, remediation, now),

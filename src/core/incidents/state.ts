@@ -3,12 +3,12 @@ import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getStatusView } from '../../contracts/incidents/lifecycle.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems, parseList } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { getActionName } from './pending-actions.ts';
 import { requireIncident } from './transitions.ts';
 
@@ -48,9 +48,7 @@ export async function loadIncidentState(store: Store, tenant: string, id: string
     .map(({ value }) => value)
     .reverse();
   const incident = (await requireIncident(store, { tenant, incident: id })).value;
-  const requests = (await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest)).map(
-    ({ value }) => value,
-  );
+  const requests = (await loadItems(store, anyRequest, pk, prefixes.approvalRequest)).map(({ value }) => value);
   return buildState(incident, log, listPendingActions(incident, requests));
 }
 
@@ -81,7 +79,7 @@ function getProgress(step: StateStep): number {
   return Math.min(100, Math.round(100 * fraction));
 }
 
-function listPendingActions({ status, review }: Incident, requests: readonly ApprovalRequest[]): PendingAction[] {
+function listPendingActions({ status, review }: Incident, requests: readonly AnyRequest[]): PendingAction[] {
   if (status === 'waiting' && review) return [{ name: 'review_triage', expiresAt: review.expiresAt }];
   return requests.filter(isOpen).map((request) => ({
     name: getActionName(request),

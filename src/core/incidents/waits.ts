@@ -1,15 +1,21 @@
+import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ApprovalRequest, OperationRecord } from '../../contracts/remediation/remediation.ts';
-import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { OperationRecord, Remediation } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import { getPullRequestUrl, isReadPlan } from '../../contracts/remediation/step.ts';
+import { getWatchDelay } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
+import { toRequestFields } from '../approvals/views.ts';
+import { getExecutor } from '../execution/executors/registry.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit, readReceipt } from '../platform/store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { type Announcement, queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import { parseItem, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, parseItem, schemas } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 
 /** How long a critical incident may wait for a human before the subscribers of `escalated` are told. */
@@ -20,7 +26,7 @@ const maxReplacementSeconds = 900;
 /** Something that an incident cannot continue without, and that only a human can do. */
 export interface Wait {
   /** A `plan_approval` includes inputs and questions, and a `confirmation` includes checkpoints. */
-  kind: ApprovalRequest['kind'] | 'triage_review' | 'pull_request';
+  kind: ApprovalRequestView['kind'] | 'triage_review' | 'pull_request';
   id: string;
   since: Instant;
   /** What to do, in the imperative. */
@@ -31,13 +37,13 @@ export interface Wait {
 /** Loads an incident's approval requests, and derives everything that it waits for from its records. */
 export async function loadWaits(store: Store, incident: Incident) {
   const pk = incidentPartition(incident.tenant, incident.id);
-  const stored = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
+  const stored = await loadItems(store, anyRequest, pk, prefixes.approvalRequest);
   const requests = stored.map(({ value }) => value);
   const operations =
     incident.status === 'running' ? await loadIncidentOperations(store, incident.tenant, incident.id) : [];
   const waits: Wait[] = [
     ...listReviews(incident),
-    ...requests.filter(isOpen).map(toRequestWait),
+    ...requests.filter(isOpen).map(toRequestFields).map(toRequestWait),
     ...operations.flatMap(({ value }) => listPullRequests(value)),
   ];
   return { requests, waits };
@@ -49,13 +55,26 @@ function listReviews({ review, investigation, openedAt }: Incident): Wait[] {
   return [{ kind: 'triage_review', id: `review ${number}`, since, task: 'review the triage' }];
 }
 
-const toRequestWait = ({ kind, id, code, openedAt, userSteps }: ApprovalRequest): Wait => ({
+const toRequestWait = ({ kind, id, code, openedAt, userSteps }: ApprovalRequestView): Wait => ({
   kind,
   id,
   since: openedAt,
   task: `${userSteps ? 'run the steps of' : 'answer'} request ${code}`,
   about: { approvalRequest: id },
 });
+
+/** How long a user has to say "I ran it" after the alerts have resolved, if Mendgate cannot see what they ran. */
+const reportSeconds = 900;
+
+/**
+ * Returns for how many seconds a suggestion stays open after its alerts have resolved. A user's fix may be what resolved
+ * them, and closing the incident before Mendgate knows of it would leave the fix without a verdict.
+ */
+export function getSecondsToNotice({ steps }: Plan, { openedAt }: Remediation, now: Instant): number {
+  if (isReadPlan({ steps })) return 0;
+  const isVisible = steps.every((step) => getExecutor(step).observe !== undefined);
+  return isVisible ? 2 * getWatchDelay(openedAt, now) : reportSeconds;
+}
 
 /** A notice stays in the output after its stage has ended, as when a merged pull request waits for a sync. */
 function listPullRequests({ id, outcome, output, message, startedAt }: OperationRecord): Wait[] {
@@ -93,7 +112,7 @@ async function remindIfOverdue(store: Store, incident: string, { tenant, now }: 
   }
 }
 
-const toReminderScope = ({ tenant, incident, id }: Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>) => ({
+const toReminderScope = ({ tenant, incident, id }: Pick<AnyRequest, 'tenant' | 'incident' | 'id'>) => ({
   tenant,
   incident,
   receipt: `overdue#${id}`,
@@ -103,7 +122,7 @@ const toReminderScope = ({ tenant, incident, id }: Pick<ApprovalRequest, 'tenant
  * Moves the start of a wait back by the time for which the requests that it replaced were open. After a reminder, users
  * have the full time again.
  */
-async function findWaitStart(store: Store, requests: readonly ApprovalRequest[], openedAt: Instant): Promise<Instant> {
+async function findWaitStart(store: Store, requests: readonly AnyRequest[], openedAt: Instant): Promise<Instant> {
   let since = openedAt;
   let nextOpenedAt = openedAt;
   const earlier = requests.filter((request) => !isOpen(request) && request.openedAt < openedAt);

@@ -5,7 +5,6 @@ import { isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type Episode, hasEndedSymptom, type Observation, type UsageChange } from '../../contracts/learning/episode.ts';
 import {
-  type ApprovalRequest,
   type Decision,
   isFailedCommand,
   type OperationRecord,
@@ -13,6 +12,7 @@ import {
   type Recovery,
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
   getFailureMode,
@@ -41,7 +41,7 @@ export interface Attempt {
   incident: Incident;
   remediation: Remediation;
   proposal: Proposal;
-  request: ApprovalRequest | undefined;
+  request: AnyRequest | undefined;
   /** The last decision on the request. */
   decision: Decision | undefined;
   /** Forward operations only. */
@@ -110,7 +110,7 @@ function getDecision(attempt: Attempt): Episode['decision'] | undefined {
   if (isReportedFix(proposal.plan)) return hasRun(attempt) ? 'fixed_another_way' : undefined;
   if (request === undefined) return hasRun(attempt) ? 'auto_approved' : undefined;
   const { kind, status, selectedAlternative } = request;
-  if (kind === 'suggestion' && hasRun(attempt)) return 'run_by_user';
+  if (kind === 'user_steps' && hasRun(attempt)) return 'run_by_user';
   if (status === 'approved' || status === 'rejected' || status === 'expired') return status;
   if (request.replacedBy !== undefined) return 'edited';
   // Entering the values that a plan asked for is not a vote against it.

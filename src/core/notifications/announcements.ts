@@ -3,7 +3,7 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import { describeHeader } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { listApprovers } from '../approvals/approvers.ts';
@@ -17,7 +17,7 @@ import { deriveId } from '../platform/store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import type { Announcement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { DispatchResult } from './dispatch.ts';
 import { formatTopic, renderIncidentEmail } from './email.ts';
 import { leaseRow, maxConsecutiveFailures, recordDelay } from './email-retries.ts';
@@ -99,10 +99,10 @@ async function buildEmail({ store, site, clock }: EmailPorts, row: Announcement,
 async function listRecipients(store: Store, row: Announcement, incident: Incident): Promise<Recipient[]> {
   const partition = incidentPartition(row.tenant, row.incident);
   const decisions = await loadItems(store, schemas.decision, partition, prefixes.decision);
-  const requests = await loadItems(store, schemas.approvalRequest, partition, prefixes.approvalRequest);
+  const requests = await loadItems(store, anyRequest, partition, prefixes.approvalRequest);
   const participants = [
     ...decisions.flatMap(({ value }) => (value.verdict === 'approved' ? value : [])),
-    ...requests.flatMap(({ value: { takenBy = [], report } }) => [...takenBy, ...(report ? [report] : [])]),
+    ...requests.flatMap(({ value }) => (value.kind === 'user_steps' ? [value.takenBy, value.report ?? []].flat() : [])),
   ].map(({ by }) => by);
   const notifications = await loadItems(store, schemas.notification, partition, prefixes.notifications);
   participants.push(...notifications.flatMap(({ value }) => (value.failedAt ? [] : value.user)));
@@ -133,11 +133,11 @@ async function listRecipients(store: Store, row: Announcement, incident: Inciden
 /** Lists the users who were emailed a new plan since a time. */
 function listAskedSince(
   at: Instant,
-  requests: readonly Stored<ApprovalRequest>[],
+  requests: readonly Stored<AnyRequest>[],
   notifications: readonly Stored<NotificationRecord>[],
 ): string[] {
   const later = requests.flatMap(({ value }) =>
-    value.kind !== 'confirmation' && value.openedAt >= at ? value.id : [],
+    value.confirmation === undefined && value.openedAt >= at ? value.id : [],
   );
   return notifications.flatMap(({ value }) =>
     value.requestSentAt && later.includes(value.approvalRequest) ? value.user : [],
@@ -148,7 +148,7 @@ function listAskedSince(
 async function selectAwaited(store: Store, row: Announcement, approvers: Recipient[]): Promise<Recipient[]> {
   if (row.approvalRequest === undefined) return approvers;
   const key = keys.approvalRequest(row.tenant, row.incident, row.approvalRequest);
-  const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
+  const request = (await loadItem(store, anyRequest, key))?.value;
   if (request === undefined || !isOpen(request)) return [];
-  return selectAskedApprovers(request, approvers).filter(({ id }) => !request.approvals.includes(id));
+  return selectAskedApprovers(request, approvers).filter(({ id }) => !toBallot(request).approvals.includes(id));
 }

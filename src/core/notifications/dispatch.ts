@@ -5,7 +5,7 @@ import type { NotificationRecord, OutboxRow } from '../../contracts/store/items.
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 import { leaseRow, maxConsecutiveFailures, recordDelay } from './email-retries.ts';
 import { findPendingEmails, type PendingEmails } from './recipients.ts';
 import { type EmailPorts, sendApprovalEmail } from './send.ts';
@@ -28,8 +28,7 @@ export async function notifyApprovers(ports: EmailPorts, row: Stored<Notificatio
   const now = ports.clock.now();
   const { tenant, incident, approvalRequest: id, notBefore } = row.value;
   if (notBefore !== undefined && notBefore > now) return 'deferred';
-  const approvalRequest = (await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id)))
-    ?.value;
+  const approvalRequest = (await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, id)))?.value;
   const pending = approvalRequest && (await findPendingEmails(store, approvalRequest, now));
   const attempts = (row.value.attempts ?? 0) + 1;
   if (pending === undefined || pending.recipients.length === 0)

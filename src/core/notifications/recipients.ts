@@ -1,7 +1,8 @@
 import type { User } from '../../contracts/auth/user.ts';
-import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
-import { findFailedStep } from '../../contracts/remediation/user-steps.ts';
+import type { Decision } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
+import { findFailedStep } from '../../contracts/user-steps/report.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { coversPlan } from '../platform/access/tenancy/plans.ts';
@@ -16,7 +17,7 @@ export type Recipient = User & { email: string };
 
 /** The emails that still need to be sent for an approval request. */
 export interface PendingEmails {
-  approvalRequest: ApprovalRequest;
+  approvalRequest: AnyRequest;
   now: string;
   /** Whether the email requests a decision or reports the outcome. */
   content: { kind: 'request' } | { kind: 'ended'; outcome: ApprovalOutcome; by: string; at: string };
@@ -35,7 +36,7 @@ export interface PendingEmails {
  */
 export async function findPendingEmails(
   store: Store,
-  approvalRequest: ApprovalRequest,
+  approvalRequest: AnyRequest,
   now: string,
 ): Promise<PendingEmails | undefined> {
   const { tenant, incident, id, status } = approvalRequest;
@@ -62,20 +63,18 @@ export async function findPendingEmails(
     };
 
   const decisions = await listDecisions(store, approvalRequest);
-  const last = approvalRequest.report ?? decisions.at(-1);
+  const steps = approvalRequest.kind === 'user_steps' ? approvalRequest : undefined;
+  const last = steps?.report ?? decisions.at(-1);
   const recipients = withEmail.filter((user) => {
     const notification = findNotification(user);
     const isNotified = notification?.outcomeSentAt !== undefined || notification?.failedAt !== undefined;
     return (
-      approvalRequest.userSteps &&
-      wasRequestSent(notification) &&
-      !isNotified &&
-      ![...decisions, last].some((item) => item?.by === user.id)
+      steps && wasRequestSent(notification) && !isNotified && ![...decisions, last].some((item) => item?.by === user.id)
     );
   });
   const by = approvers.find((user) => user.id === last?.by)?.name ?? last?.by ?? '';
   const at = status === 'expired' ? approvalRequest.expiresAt : (last?.at ?? now);
-  const outcome = findFailedStep(approvalRequest.report) ? 'failed' : status;
+  const outcome = findFailedStep(steps?.report, steps?.seen) ? 'failed' : status;
   return { approvalRequest, now, content: { kind: 'ended', outcome, by, at }, recipients, notifications };
 }
 
@@ -85,7 +84,7 @@ const wasRequestSent = (notification: NotificationRecord | undefined): boolean =
   [notification.requestSentAt, notification.failedAt, notification.usedAt].some((at) => at !== undefined);
 
 /** Lists a request's approvals and rejections, oldest first. */
-async function listDecisions(store: Store, { tenant, incident, id }: ApprovalRequest): Promise<Decision[]> {
+async function listDecisions(store: Store, { tenant, incident, id }: AnyRequest): Promise<Decision[]> {
   const decisions = await loadItems(store, schemas.decision, incidentPartition(tenant, incident), prefixes.decision);
   return decisions
     .map(({ value }) => value)

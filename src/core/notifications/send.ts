@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { readLinkKey, signApprovalLink } from '../approvals/link.ts';
 import {
   buildNotificationUpdate,
@@ -13,7 +13,7 @@ import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { formatTopic, renderOutcomeEmail, renderRequestEmail } from './email.ts';
 import { openEmailThread } from './email-thread.ts';
 import type { PendingEmails, Recipient } from './recipients.ts';
@@ -35,11 +35,7 @@ export async function sendApprovalEmail(
   const { store } = ports;
   const { approvalRequest, now, content } = pending;
   const { tenant, incident } = approvalRequest;
-  const current = await loadItem(
-    store,
-    schemas.approvalRequest,
-    keys.approvalRequest(tenant, incident, approvalRequest.id),
-  );
+  const current = await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, approvalRequest.id));
   if (current === undefined || isOutdated(pending, current.value, ports.clock.now())) return 'outdated';
   const { header, ...details } = await loadApprovalWithHeader(ports, approvalRequest);
   const thread = await openEmailThread(store, { tenant, id: incident }, formatTopic(header));
@@ -77,7 +73,7 @@ export async function sendApprovalEmail(
   return result;
 }
 
-const isOutdated = ({ content, approvalRequest }: PendingEmails, current: ApprovalRequest, now: string): boolean =>
+const isOutdated = ({ content, approvalRequest }: PendingEmails, current: AnyRequest, now: string): boolean =>
   content.kind === 'ended'
     ? current.status !== approvalRequest.status
     : (current.status !== 'pending' && current.status !== 'info_needed') || current.expiresAt <= now;

@@ -8,12 +8,12 @@ import { loadRoster } from '../approvals/quorum.ts';
 import { formatApprovalName, getApprovalRequest } from '../approvals/requests.ts';
 import { submitBatchDecision, submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { loadApprovalDetails, loadApprovalWithHeader } from '../incidents/approval-details.ts';
-import { reportSteps, takeSteps } from '../incidents/user-steps.ts';
 import { assertProjects } from '../platform/access/tenancy/projects.ts';
 import { commit } from '../platform/store/commit.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { skipUnreadable } from '../platform/store/read.ts';
-import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, checkUnchanged, updateItem } from '../platform/store/schemas.ts';
+import { reportSteps, takeSteps } from '../user-steps/answers.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for answering a question about a plan and for selecting an alternative. */
@@ -38,7 +38,7 @@ export const feedbackHandlers = defineHandlers('feedback', {
           question: next.question,
           by: user.id,
         },
-        writes: [checkUnchanged(approver), updateItem(schemas.approvalRequest, approvalRequest, next)],
+        writes: [checkUnchanged(approver), updateItem(anyRequest, approvalRequest, next)],
         log: [
           {
             at: now,

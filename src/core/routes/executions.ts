@@ -6,6 +6,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getHost } from '../../contracts/remediation/description.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import { toBallot } from '../../contracts/remediation/request.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
 import { type AccessScope, getCallerScope } from '../../contracts/tenancy/project.ts';
@@ -26,7 +27,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItems, readFilteredPage, requireItem } from '../platform/store/read.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, createItem, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 import { resolveIncidentId } from './resolve-ids.ts';
 
@@ -162,12 +163,7 @@ async function checkRequest(
 async function loadExecution(store: Store, remediation: Remediation, proposal: Proposal): Promise<Execution> {
   const { tenant, incident, plan } = proposal;
   const operations = await loadProposalOperations(store, proposal);
-  const requests = await loadItems(
-    store,
-    schemas.approvalRequest,
-    incidentPartition(tenant, incident),
-    prefixes.approvalRequest,
-  );
+  const requests = await loadItems(store, anyRequest, incidentPartition(tenant, incident), prefixes.approvalRequest);
   const findRecord = (index: number, direction: OperationRecord['direction']) =>
     operations.find((record) => record.step === index && record.direction === direction);
   const steps = listAllSteps(plan).map((step, index): ExecutionStep => {
@@ -176,7 +172,7 @@ async function loadExecution(store: Store, remediation: Remediation, proposal: P
       ({ value }) => value.proposal === proposal.id && value.confirmation?.topic === getCheckpointTopic(index),
     );
     if (request === undefined) return view;
-    const { status, approvals, code, confirmation } = request.value;
+    const { status, approvals, code, confirmation } = toBallot(request.value);
     return { ...view, command: confirmation?.command ?? view.command, checkpoint: { status, approvals, code } };
   });
   const rollbacks = plan.steps.flatMap((step, index) => {

@@ -1,18 +1,18 @@
 import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
-import { summarizeApprovals } from '../approvals/views.ts';
+import { summarizeApprovals, toRequestFields } from '../approvals/views.ts';
+import { omitObjectedCommands } from '../incidents/approval-details.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { readEvidencePage } from '../incidents/evidence-viewer/read-page.ts';
 import { exportSnapshot } from '../incidents/evidence-viewer/snapshot.ts';
 import { listIncidents } from '../incidents/list.ts';
-import { omitObjectedCommands } from '../incidents/objections.ts';
 import { loadSubmissionStatus } from '../incidents/proposals/submissions/status.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { recordChange } from '../platform/store/audit/record-change.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem, parseList, requireItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading incidents, their audit logs and their alerts. */
@@ -36,13 +36,13 @@ export const incidentHandlers = defineHandlers('incidents', {
     const { value: incident } = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
     const pk = incidentPartition(tenant, id);
     const [approvalRequests, proposals] = await Promise.all([
-      listItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      listItems(store, anyRequest, pk, prefixes.approvalRequest),
       listItems(store, schemas.proposal, pk, prefixes.proposal),
     ]);
     return ok(
       summarizeApprovals({
         incident,
-        approvalRequests: approvalRequests.map(({ value }) => value),
+        approvalRequests: approvalRequests.map(({ value }) => toRequestFields(value)),
         proposals: proposals.map(({ value }) => value),
         formatName: formatApprovalName,
       }),

@@ -6,7 +6,8 @@ import { withholdCommands } from '../../contracts/decision/steps.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import type { Decision } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import {
   type ApprovalLink,
@@ -27,7 +28,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
-import { schemas } from '../platform/store/schemas.ts';
+import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /**
@@ -52,7 +53,7 @@ async function loadLinkDetails(
 ): Promise<OpenLinkResponse> {
   const { tenant, incident } = link;
   const approvalRequest = (
-    await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, link.approvalRequest))
+    await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, link.approvalRequest))
   )?.value;
   if (approvalRequest === undefined || approvalRequest.planHash !== link.planHash) throw outdatedLinkError();
   const recipient = (await loadItem(store, schemas.user, keys.user(tenant, link.approver)))?.value;
@@ -166,7 +167,7 @@ type Finding = NonNullable<OpenLinkResponse['finding']>;
 
 async function loadOutcome(
   store: Store,
-  approvalRequest: ApprovalRequest,
+  approvalRequest: AnyRequest,
   requestDecisions: readonly Decision[],
 ): Promise<NonNullable<OpenLinkResponse['ended']>> {
   const status = isOpen(approvalRequest) ? 'expired' : approvalRequest.status;

@@ -10,7 +10,7 @@ import { canManage } from '../platform/access/auth/tokens.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';
 import { indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { iterateList, loadItems } from '../platform/store/read.ts';
-import { type ItemSchema, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, type ItemSchema, schemas } from '../platform/store/schemas.ts';
 
 /** `store` must be limited to the user's projects. `params` has the full IDs of the earlier path parameters. */
 interface Lookup {
@@ -57,8 +57,8 @@ async function* findEndedUserSteps({ store, user }: Lookup, code: string): Async
     limit: maxRecentIncidents,
   });
   for (const { pk } of items)
-    for (const { value } of await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest))
-      if (value.code === code && value.userSteps !== undefined) yield { id: formatApprovalName(value) };
+    for (const { value } of await loadItems(store, anyRequest, pk, prefixes.approvalRequest))
+      if (value.code === code && value.kind === 'user_steps') yield { id: formatApprovalName(value) };
 }
 
 const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
@@ -80,7 +80,7 @@ const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
     } else if (isPrefix(text, ulidLength + 1)) {
       const list = indexes.approvalRequests(user.tenant);
       let isOpen = false;
-      for await (const { value } of iterateList(store, schemas.approvalRequest, { list })) {
+      for await (const { value } of iterateList(store, anyRequest, { list })) {
         // A plan's checkpoints share its incident, proposal and hash, so a repeated decision would answer the next one.
         const ids = isRead ? [value.id, value.incident.toLowerCase(), value.proposal] : [value.id];
         if (value.code !== prefix && !ids.some((id) => id.startsWith(prefix))) continue;

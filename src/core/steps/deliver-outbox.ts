@@ -13,7 +13,7 @@ import { queueForChannels } from '../notifications/channels/routing.ts';
 import { notifyApprovers } from '../notifications/dispatch.ts';
 import { findLlmRowKind, keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 type Ports = StepPorts<'deliver-outbox'>;
@@ -78,7 +78,7 @@ async function wakeWorkflow({ store, workflows, encryptor }: Ports, row: Row<'ca
   const { tenant, incident, approvalRequest: id } = row.value;
   let generation = 0;
   for (let attempt = 0; attempt < maxTokenReads; attempt++) {
-    const request = (await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id)))?.value;
+    const request = (await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, id)))?.value;
     if (request === undefined || request.acknowledged) {
       await store.write([deleteItem(row)]);
       return 'acknowledged';

@@ -4,8 +4,7 @@ import { leaveToUser, type PlanStep } from '../../contracts/remediation/step.ts'
 import { buildAuthorization } from '../approvals/authorizations.ts';
 import { hasForgedBandOverride } from '../approvals/band-override.ts';
 import { checkConsistency } from '../approvals/check-consistency.ts';
-import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
-import { getWatchDelay } from '../execution/user-steps.ts';
+import { getWaitSeconds, getWatchDelay, planDeadlines } from '../approvals/follow-ups.ts';
 import { buildWaitForKey } from '../incidents/key-outage.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';

@@ -11,7 +11,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, llmPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, createItem, schemas } from '../platform/store/schemas.ts';
 import { isFromLlm } from '../policy/facts.ts';
 import { defineStep } from './step.ts';
 
@@ -53,7 +53,7 @@ async function loadAttempt(store: Store, context: RemediationContext, now: strin
   const { tenant, incident, id } = proposal;
   const pk = incidentPartition(tenant, incident);
   const [request, verification, decisions, operations, strategies] = await Promise.all([
-    loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, deriveApprovalId(id))),
+    loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, deriveApprovalId(id))),
     loadItem(store, schemas.verification, keys.verification(tenant, incident, id)),
     loadItems(store, schemas.decision, pk, prefixes.decision),
     loadIncidentOperations(store, tenant, incident),

@@ -1,17 +1,12 @@
 import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import {
-  type ApprovalRequest,
-  type Confirmation,
-  getAnswer,
-  type Remediation,
-} from '../../contracts/remediation/remediation.ts';
+import { type Confirmation, getAnswer, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, type Ballot, toBallot } from '../../contracts/remediation/request.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
-import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
-import { buildFollowUps, getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
+import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
+import { buildFollowUps, getWaitSeconds, getWatchDelay, planDeadlines } from '../approvals/follow-ups.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
-import { getWatchDelay } from '../execution/user-steps.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -23,7 +18,8 @@ import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { getRequestedSteps, isSuggestion } from '../user-steps/request.ts';
 import type { ApprovalStepOutput } from './evaluate-policy.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
@@ -60,7 +56,7 @@ export const readDecision = defineStep({
       );
     // Looking at the targets again is harmless, and a receipt for each look would fill the incident's partition.
     const key = keys.approvalRequest(tenant, incident, id);
-    const watched = hasUserSteps ? (await loadItem(store, schemas.approvalRequest, key))?.value : undefined;
+    const watched = hasUserSteps ? (await loadItem(store, anyRequest, key))?.value : undefined;
     if (watched?.status === 'done') return toOutput('watch');
     if (watched && isOpen(watched) && (watched.followUps?.[0]?.at ?? watched.expiresAt) > now)
       return toOutput('watch', getDelay(watched));
@@ -69,7 +65,7 @@ export const readDecision = defineStep({
     return commit<ApprovalStepOutput<DecisionOutcome>>(store, { tenant, incident, receipt }, async () => {
       const context = await loadRemediationContext(store, input);
       if (context.remediation.value.status === 'ended') return { output: toOutput('withdrawn') };
-      const request = await loadItem(store, schemas.approvalRequest, key);
+      const request = await loadItem(store, anyRequest, key);
       // The workflow goes on to open the request. This follows a new confirmation or a stray callback.
       if (request === undefined) {
         const deadlines = planDeadlines(workflow, workflow.approvalTimeoutSeconds[proposal.plan.action.risk], now);
@@ -82,27 +78,28 @@ export const readDecision = defineStep({
           ...(await buildFollowUps(store, request, { title: proposal.plan.title, now })),
         };
       const { verdict, ...changes } = await settle(store, context, request, now);
-      return { output: toOutput(verdict, 1, request.value.schedule?.runAt), ...changes };
+      return { output: toOutput(verdict, 1, toBallot(request.value).schedule?.runAt), ...changes };
     });
   },
 });
 
 /** Acknowledges a request that was decided or is overdue. */
-async function settle(store: Store, context: RemediationContext, request: Stored<ApprovalRequest>, now: Instant) {
+async function settle(store: Store, context: RemediationContext, request: Stored<AnyRequest>, now: Instant) {
   const { id, confirmation, expiresAt } = request.value;
   const isOverdue = isOpen(request.value);
-  const settled: ApprovalRequest = { ...request.value, ...(isOverdue && { status: 'expired' }), acknowledged: true };
+  const next: AnyRequest = isOverdue ? { ...request.value, status: 'expired' } : request.value;
+  const settled = toBallot(next);
   const result = getResult(settled);
   const { verdict, update } =
     confirmation === undefined
       ? { verdict: result, update: planUpdates[result] }
       : followConfirmation(confirmation, settled);
   const schedule = result === 'approved' ? settled.schedule : undefined;
-  const isIgnored = result === 'expired' && settled.kind === 'suggestion';
+  const isIgnored = result === 'expired' && next.kind === 'user_steps' && isSuggestion(next);
   const ending = isIgnored ? 'nobody ran the suggested plan' : update.reason;
   const reason = schedule ? `approved: scheduled to start ${formatSchedule(schedule)}` : ending;
   const writes = [
-    ...(await acknowledgeRequest(store, request, settled, now)),
+    ...(await acknowledgeRequest(store, request, next, now)),
     ...(await buildRemediationUpdate(store, context, now, { ...update, reason })),
   ];
   if (confirmation === undefined && context.proposal.value.status !== result)
@@ -120,12 +117,12 @@ async function settle(store: Store, context: RemediationContext, request: Stored
   return { verdict, writes, log };
 }
 
-function getResult({ status, selectedAlternative, replacedBy }: ApprovalRequest): Result {
+function getResult({ status, selectedAlternative, replacedBy }: AnyRequest): Result {
   if (status === 'approved' || status === 'rejected' || status === 'expired') return status;
   return selectedAlternative || replacedBy ? 'superseded' : 'withdrawn';
 }
 
-function followConfirmation(confirmation: Confirmation, request: ApprovalRequest) {
+function followConfirmation(confirmation: Confirmation, request: Ballot) {
   const isAnswered = request.status === 'approved' || request.status === 'rejected';
   const { label, next } = getAnswer(confirmation, request);
   const source = isAnswered ? 'An approver chose' : 'Nobody answered, so the default applies:';

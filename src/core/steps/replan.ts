@@ -1,5 +1,6 @@
 import { hasFailed } from '../../contracts/learning/episode.ts';
-import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import type { PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { draftRevision } from '../incidents/proposals/edit.ts';
@@ -16,7 +17,7 @@ import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { anyRequest, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**
@@ -35,7 +36,7 @@ export const replan = defineStep({
     const proposed = initial.proposal.value;
     const approvalRequest = await loadItem(
       store,
-      schemas.approvalRequest,
+      anyRequest,
       keys.approvalRequest(tenant, incident, deriveApprovalId(proposed.id)),
     );
     const chosen = getChoice(proposed, approvalRequest?.value);
@@ -46,7 +47,8 @@ export const replan = defineStep({
     const isRetry = failure?.id === proposed.id;
     const { source, reason } = initial.remediation.value;
     // A plan that was withdrawn after a user had reported it was never tried.
-    const isUntried = approvalRequest?.value.status === 'superseded' && approvalRequest.value.report !== undefined;
+    const request = approvalRequest?.value;
+    const isUntried = request?.kind === 'user_steps' && request.status === 'superseded' && request.report !== undefined;
     const isSameAttempt = chosen !== undefined || isUntried;
     const options: RebuildOptions = {
       incident: initial.incident.value,
@@ -135,7 +137,7 @@ async function rebuild(
 }
 
 /** Returns the action that an approver selected or completed. If their values failed the dry run, it asks again. */
-function getChoice(proposal: Proposal, request: ApprovalRequest | undefined): Choice | undefined {
+function getChoice(proposal: Proposal, request: AnyRequest | undefined): Choice | undefined {
   const inputError = proposal.hasSuppliedInputs ? getDryRunRefusal(proposal) : undefined;
   if (inputError !== undefined) return { action: proposal.plan.action.id, inputError };
   const selected = request?.selectedAlternative;

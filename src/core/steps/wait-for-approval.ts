@@ -1,25 +1,33 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { deriveCurrentRequestId, getRequestedSteps } from '../approvals/confirmations.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { RequestBase } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
 import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveShortCode, isOpen } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
-import { findObjections } from '../incidents/objections.ts';
-import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import {
+  buildRemediationUpdate,
+  loadRemediationContext,
+  type RemediationContext,
+  RemediationInput,
+} from '../incidents/remediation.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
-import { checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
-import { defineStep } from './step.ts';
+import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { findObjections } from '../user-steps/objections.ts';
+import { createUserStepRequest, getRequestedSteps } from '../user-steps/request.ts';
+import { defineStep, type StepPorts } from './step.ts';
 
 /** Used if the policy step did not set an approval timeout. */
 const defaultTimeoutSeconds = 3600;
 
 /**
- * Opens the approval request for a plan or confirmation and stores the workflow's task token. Each retry brings a new token, which replaces the
+ * Opens the request for an approval, an answer or a user's steps, and stores the workflow's task token. Each retry brings a new token, which replaces the
  * stored one. If the request is already decided, the callback is queued again for the new token.
  */
 export const waitForApproval = defineStep({
@@ -36,9 +44,8 @@ export const waitForApproval = defineStep({
       const id = deriveCurrentRequestId(proposal);
       const { confirmation } = proposal;
       const userSteps = getRequestedSteps(proposal);
-      const isSuggestion = userSteps !== undefined && confirmation === undefined;
       const encryptedToken = await ports.encryptor.encrypt(token, `approval:${id}`);
-      const existing = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id));
+      const existing = await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, id));
       if (existing === undefined) {
         // Replan only once, so that a continuous alert storm cannot block the approval request.
         if (
@@ -60,47 +67,14 @@ export const waitForApproval = defineStep({
             ? {}
             : {
                 status: 'waiting',
-                reason: isSuggestion ? 'waiting for a user to run it' : 'waiting for approval',
+                reason: userSteps ? 'waiting for a user to run it' : 'waiting for approval',
               },
         );
-        const workflow = (await ports.settings.read(tenant, 'workflow')).value;
-        const quorum = workflow.approvals?.[proposal.plan.action.risk] ?? 1;
-        const { askBeforeRollback } = (await ports.settings.read(tenant, 'recovery')).value;
-        const approvalRequest: ApprovalRequest = {
-          id,
-          kind: 'plan_approval',
-          tenant,
-          incident,
-          remediation: input.remediation,
-          proposal: proposal.id,
-          planHash: proposal.planHash,
-          severity: context.incident.value.triage?.severity,
-          risk: proposal.plan.action.risk,
-          project: context.incident.value.project,
-          code: deriveShortCode(id),
-          status: 'pending',
-          requiredApprovals: quorum,
-          approvals: [],
-          onlyApprover: await findOnlyApprover(store, proposal),
-          openedAt: now,
-          ...planDeadlines(workflow, proposal.approvalTimeoutSeconds ?? defaultTimeoutSeconds, now),
-          generation: 1,
-          encryptedToken,
-          acknowledged: false,
-          ...(userSteps && { userSteps }),
-          ...(askBeforeRollback && !confirmation && !userSteps && proposal.plan.rollback && { askBeforeRollback }),
-          ...(isSuggestion && { kind: 'suggestion', requiredApprovals: 1 }),
-          ...(confirmation && { kind: 'confirmation', confirmation }),
-          // The plan already has its approvals, so one approver can answer.
-          ...(confirmation && !confirmation.needsQuorum && { requiredApprovals: 1 }),
-          // Without one of its steps, it is no longer the plan that they approved.
-          ...(confirmation && isSkippable(proposal.plan, confirmation) && { approvalsToSkip: quorum }),
-        };
-        approvalRequest.objections = await findObjections(ports, context, approvalRequest, now);
+        const approvalRequest = await createRequest(ports, context, { id, encryptedToken }, now);
         return {
           output: { approvalRequest: id },
           writes: [
-            createItem(schemas.approvalRequest, keys.approvalRequest(tenant, incident, id), approvalRequest),
+            createItem(anyRequest, keys.approvalRequest(tenant, incident, id), approvalRequest),
             queueApprovalEmails(approvalRequest, now),
             ...(confirmation
               ? []
@@ -123,7 +97,7 @@ export const waitForApproval = defineStep({
           ],
         };
       }
-      const tokenUpdate = updateItem(schemas.approvalRequest, existing, {
+      const tokenUpdate = updateItem(anyRequest, existing, {
         ...existing.value,
         generation: existing.value.generation + 1,
         encryptedToken,
@@ -142,3 +116,50 @@ export const waitForApproval = defineStep({
     });
   },
 });
+
+async function createRequest(
+  ports: StepPorts<'wait-for-approval'>,
+  context: RemediationContext,
+  { id, encryptedToken }: Pick<RequestBase, 'id' | 'encryptedToken'>,
+  now: Instant,
+): Promise<AnyRequest> {
+  const proposal = context.proposal.value;
+  const { tenant, plan, confirmation } = proposal;
+  const workflow = (await ports.settings.read(tenant, 'workflow')).value;
+  const base: RequestBase = {
+    id,
+    tenant,
+    incident: proposal.incident,
+    remediation: proposal.remediation,
+    proposal: proposal.id,
+    planHash: proposal.planHash,
+    severity: context.incident.value.triage?.severity,
+    risk: plan.action.risk,
+    project: context.incident.value.project,
+    code: deriveShortCode(id),
+    status: 'pending',
+    confirmation,
+    onlyApprover: await findOnlyApprover(ports.store, proposal),
+    openedAt: now,
+    ...planDeadlines(workflow, proposal.approvalTimeoutSeconds ?? defaultTimeoutSeconds, now),
+    generation: 1,
+    encryptedToken,
+    acknowledged: false,
+  };
+  const quorum = workflow.approvals?.[plan.action.risk] ?? 1;
+  // Without one of its steps, it is no longer the plan that they approved.
+  const approvalsToSkip = confirmation && isSkippable(plan, confirmation) ? quorum : undefined;
+  const userSteps = getRequestedSteps(proposal);
+  if (userSteps) {
+    const request = createUserStepRequest(base, userSteps, approvalsToSkip);
+    return { ...request, objections: await findObjections(ports, context, request, now) };
+  }
+  if (confirmation) {
+    // The plan already has its approvals, so one approver can answer.
+    const requiredApprovals = confirmation.needsQuorum ? quorum : 1;
+    return { ...base, kind: 'confirmation', approvals: [], requiredApprovals, approvalsToSkip };
+  }
+  const { askBeforeRollback } = (await ports.settings.read(tenant, 'recovery')).value;
+  const condition = askBeforeRollback && plan.rollback && { askBeforeRollback };
+  return { ...base, kind: 'plan_approval', approvals: [], requiredApprovals: quorum, ...condition };
+}

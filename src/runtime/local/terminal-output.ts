@@ -25,7 +25,7 @@ import { loadOverview } from '../../core/incidents/details.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { loadItem } from '../../core/platform/store/read.ts';
-import { schemas } from '../../core/platform/store/schemas.ts';
+import { anyRequest, schemas } from '../../core/platform/store/schemas.ts';
 
 /** What is printed below an event: the plan of a request, or the overview of an incident that has ended. */
 interface EventDetails {
@@ -38,7 +38,7 @@ interface EventDetails {
 export async function loadEventDetails(ports: Pick<Ports, 'store' | 'site'>, entry: AuditEntry): Promise<EventDetails> {
   const { event, tenant, incident: id, subject } = entry;
   if (event === 'approval_requested') {
-    const item = await loadItem(ports.store, schemas.approvalRequest, keys.approvalRequest(tenant, id, subject));
+    const item = await loadItem(ports.store, anyRequest, keys.approvalRequest(tenant, id, subject));
     const request = item && (await loadApprovalWithHeader(ports, item.value));
     return request ? { header: request.header, request } : {};
   }

@@ -1,6 +1,6 @@
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { SignedHeadRecord } from '../../contracts/store/items.ts';
 import { loadBacklog } from '../../core/incidents/backlog.ts';
 import { listTenants } from '../../core/platform/access/tenancy/tenants.ts';
@@ -8,7 +8,7 @@ import type { Item, Store } from '../../core/platform/ports/storage.ts';
 import type { Clock } from '../../core/platform/ports/time.ts';
 import { indexes } from '../../core/platform/store/keys.ts';
 import { iterateIndex } from '../../core/platform/store/read.ts';
-import { parseItem, schemas } from '../../core/platform/store/schemas.ts';
+import { anyRequest, parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { isKillSwitchOn } from '../../core/policy/kill-switch.ts';
 import { logFailure } from './logger.ts';
 import type { Telemetry } from './telemetry.ts';
@@ -44,17 +44,21 @@ export function instrumentStore(store: Store, clock: Clock, telemetry: Telemetry
 }
 
 /** Finds the approval requests that these items remove from the index of open requests. */
-async function findClosingRequests(store: Store, items: readonly Item[]): Promise<ApprovalRequest[]> {
-  const closing: ApprovalRequest[] = [];
+async function findClosingRequests(store: Store, items: readonly Item[]): Promise<AnyRequest[]> {
+  const closing: AnyRequest[] = [];
   for (const item of items) {
-    if (item.type !== schemas.approvalRequest.type || item.list !== undefined) continue;
+    if (
+      ![schemas.approvalRequest, schemas.userStepRequest].some(({ type }) => type === item.type) ||
+      item.list !== undefined
+    )
+      continue;
     const previous = await store.get(item);
-    if (previous?.list !== undefined) closing.push(parseItem(schemas.approvalRequest, item).value);
+    if (previous?.list !== undefined) closing.push(parseItem(anyRequest, item).value);
   }
   return closing;
 }
 
-function recordApprovalResult({ record }: Telemetry, request: ApprovalRequest, now: Instant): void {
+function recordApprovalResult({ record }: Telemetry, request: AnyRequest, now: Instant): void {
   const status = request.status === 'expired' ? 'timeout' : request.status;
   const endedAt = now < request.expiresAt ? now : request.expiresAt;
   record('hitl_actions_total', { status });

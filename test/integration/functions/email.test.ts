@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OpenLinkResponse } from '../../../src/contracts/api/links.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { deriveNotificationId, formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { decisionHandlers } from '../../../src/core/routes/approvals.ts';
@@ -15,6 +14,7 @@ import { captureLogs, httpEvent, streamEvent } from '../../support/functions/hel
 import { createTestDeployment, issuer, type TestDeployment, tenant } from '../../support/functions/test-deployment.ts';
 import { seedApprovalRequest } from '../../support/port-contracts/decisions-contract.ts';
 import { buildEmail } from '../../support/port-contracts/email-contract.ts';
+import type { PendingRequest } from '../../support/server/pending-approvals.ts';
 
 const encryptor = () => ({
   encrypt: async (plain: string) => plain,
@@ -25,7 +25,7 @@ const json = { 'content-type': 'application/json' };
 
 describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'approval emails on AWS', () => {
   let deployment: TestDeployment;
-  let approvalRequest: ApprovalRequest;
+  let approvalRequest: PendingRequest;
   beforeAll(async () => {
     deployment = await createTestDeployment();
     for (const [subject, role] of [

@@ -2,7 +2,6 @@ import type { Database } from '../../../src/adapters/store/sqlite/database.ts';
 import { revokeCredentials, type User } from '../../../src/contracts/auth/user.ts';
 import { NoResponseError } from '../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../../src/contracts/common/time.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
@@ -10,6 +9,7 @@ import { requireItem } from '../../../src/core/platform/store/read.ts';
 import { schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';
 import { openSteadyClock } from '../../../src/runtime/local/clock/steady-clock.ts';
 import type { Random } from '../../support/random.ts';
+import type { PendingRequest } from '../../support/server/pending-approvals.ts';
 
 export const disturbanceKinds = ['kill switch', 'sign-out', 'clock step', 'late check', 'hanging target'] as const;
 export type DisturbanceKind = (typeof disturbanceKinds)[number];
@@ -113,7 +113,7 @@ export function createDisturbances(options: DisturbanceOptions) {
       await inject(random.pick(kinds), 0.05);
     },
     /** Call it before a decision, whose response a crash can lose. Other answers do not authorize the plan again. */
-    recordDecision({ confirmation }: ApprovalRequest, verdict: 'approved' | 'rejected') {
+    recordDecision({ confirmation }: PendingRequest, verdict: 'approved' | 'rejected') {
       const allowsWrites = confirmation?.needsQuorum || confirmation?.[verdict].next === 'roll_back';
       if (resumeAt === undefined && (confirmation === undefined || allowsWrites)) isApproved = true;
     },

@@ -11,7 +11,6 @@ import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { isHealthyAgain } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../../src/core/learning/memory.ts';
@@ -24,14 +23,14 @@ import { verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
 import { deriveId } from '../../../src/core/platform/store/hash.ts';
 import { incidentPartition, indexes, keys, prefixes, threadPartition } from '../../../src/core/platform/store/keys.ts';
 import { loadItems } from '../../../src/core/platform/store/read.ts';
-import { createItem, parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
+import { anyRequest, createItem, parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import type { ApiRequest, ApiResponse } from '../../../src/core/routes/handler.ts';
 import { routeGroups } from '../../../src/core/routes/registry.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
 import { composeServer, type ServerComponents } from '../../../src/runtime/local/compose.ts';
 import { createSeededRandom } from '../../support/random.ts';
 import { createIntermittentFault } from '../../support/server/intermittent.ts';
-import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
+import { listPendingApprovals, type PendingRequest } from '../../support/server/pending-approvals.ts';
 import { allowPreparation } from '../../support/server/plans.ts';
 import { reduceScenario } from '../../support/server/reduce-scenario.ts';
 import { shortLogs } from '../../support/server/short-logs.ts';
@@ -288,7 +287,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       headers: { 'content-type': 'application/json', ...buildWebhookHeaders({ auth: { kind: 'bearer' } }, secret) },
       body: alertBody,
     });
-  const runAsUser = async (request: ApprovalRequest) => {
+  const runAsUser = async (request: PendingRequest) => {
     hasUserActed = true;
     const [step] = (await requireProposal(store, request)).value.plan.steps;
     if (step?.type !== 'kubernetes.patch') throw new Error('expected a patch');
@@ -324,9 +323,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const incident = await getCurrentIncident();
     if (incident === undefined || incident.alerts < alertCount) return;
     const pk = incidentPartition(defaultTenant, incident.id);
-    const requests = (await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest)).map(
-      ({ value }) => value,
-    );
+    const requests = (await loadItems(store, anyRequest, pk, prefixes.approvalRequest)).map(({ value }) => value);
     if (requests.length === 0) return;
     hasUserActed = true;
     now = addSeconds(now, 0.001);
@@ -638,12 +635,7 @@ async function checkEmails(parts: {
   const incident = await getOnlyIncident(store, violations);
   if (incident === undefined) return;
   const pk = incidentPartition(defaultTenant, incident.id);
-  for (const { value: approvalRequest } of await loadItems(
-    store,
-    schemas.approvalRequest,
-    pk,
-    prefixes.approvalRequest,
-  )) {
+  for (const { value: approvalRequest } of await loadItems(store, anyRequest, pk, prefixes.approvalRequest)) {
     const notifications = await loadItems(store, schemas.notification, pk, prefixes.notification(approvalRequest.id));
     for (const user of [approver, idleApprover]) {
       const notification = notifications.find(({ value }) => value.user === user.id)?.value;
@@ -660,7 +652,7 @@ async function checkEmails(parts: {
       if (approvalRequest.status === 'expired' && !requestEmails)
         violations.add(`the request expired without an email to ${user.id}`);
       const isOutcomeDue =
-        approvalRequest.userSteps && notification?.requestSentAt !== undefined && user === idleApprover;
+        approvalRequest.kind === 'user_steps' && notification?.requestSentAt !== undefined && user === idleApprover;
       if (isEmailReliable && isOutcomeDue && !outcomeEmails)
         violations.add(`${user.id} got the request email but no outcome email`);
       for (const sent of [requestEmails, outcomeEmails])

@@ -2,7 +2,7 @@ import type { User } from '../../../src/contracts/auth/user.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { WorkflowSettings } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../../src/contracts/remediation/request.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import type { ApiRequest } from '../../../src/core/routes/handler.ts';
 import { defaultTenant } from '../../../src/runtime/local/bootstrap.ts';
@@ -31,7 +31,7 @@ export const teamWorkflow: Partial<WorkflowSettings> = {
 /** Picks an API call about the newest request or, at times, an outdated one. It need not be allowed. */
 export function pickTeamCall(
   random: Random,
-  requests: readonly ApprovalRequest[],
+  requests: readonly AnyRequest[],
   now: string,
 ): [route: string, request: Partial<ApiRequest>] {
   const newest = requests.reduce((a, b) => (a.openedAt > b.openedAt ? a : b));
@@ -48,7 +48,7 @@ export function pickTeamCall(
   ];
 }
 
-function pickAction(random: Random, request: ApprovalRequest, now: string): [route: string, body: object] {
+function pickAction(random: Random, request: AnyRequest, now: string): [route: string, body: object] {
   const { planHash, questionsAndAnswers: seenComments } = request;
   const roll = random.next();
   if (roll < 0.14)

@@ -37,6 +37,7 @@ const coreFeatures = [
   'incidents/proposals',
   'incidents/questions',
   'incidents/reported-fixes',
+  'user-steps',
   'notifications',
   'drafting',
   'setup',

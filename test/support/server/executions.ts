@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
 import { Execution, ExecutionList } from '../../../src/contracts/api/executions.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { buildAlertmanagerPayload, startTestServer } from './http.ts';
+import type { PendingRequest } from './pending-approvals.ts';
 import { findEndedIncident, findPendingApproval, type TestServerOptions } from './test-server.ts';
 
 /** Starts a test server with short verification, and adds helpers for one incident that runs a runbook. */
@@ -27,7 +27,7 @@ export async function startRunbookServer({ config = (defaults) => defaults, ...o
   }
   const advance = () =>
     server.until('a request or the end', async () => (await findPendingApproval(server)) ?? findEndedIncident(server));
-  async function answer(request: ApprovalRequest, verdict = 'approved'): Promise<void> {
+  async function answer(request: PendingRequest, verdict = 'approved'): Promise<void> {
     const { planHash, userSteps } = request;
     const response = await (userSteps && verdict === 'approved'
       ? server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/report`, {
@@ -53,7 +53,7 @@ export async function startRunbookServer({ config = (defaults) => defaults, ...o
     },
     alert: (alertname: string, labels: Record<string, string> = {}) =>
       server.deliver(buildAlertmanagerPayload({ alertname, connection: 'main', ...labels })),
-    async nextRequest(): Promise<ApprovalRequest> {
+    async nextRequest(): Promise<PendingRequest> {
       const next = await advance();
       if ('planHash' in next) return next;
       throw new Error(`the incident ended: ${next.reason}`);

@@ -3,11 +3,11 @@ import { expect, onTestFinished } from 'vitest';
 import { createDemoMonitor, type DemoMonitor } from '../../../src/adapters/demo/monitor.ts';
 import { alertSources } from '../../../src/contracts/alerts/sources.ts';
 import { Problem } from '../../../src/contracts/common/errors.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { buildWebhookHeaders } from '../../../src/core/platform/access/auth/webhooks.ts';
 import { addSamples, recordDemoChanges } from '../../../src/runtime/local/demo/run.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
+import type { PendingRequest } from './pending-approvals.ts';
 import {
   createTestServer,
   findPendingApproval,
@@ -43,7 +43,7 @@ export interface HttpTestServer extends TestServer {
   /** Shuts down the HTTP server. Idempotent. */
   stop(): Promise<void>;
   /** Sends the demo alert and runs the workflow until approval is required. */
-  openApprovalRequest(): Promise<ApprovalRequest>;
+  openApprovalRequest(): Promise<PendingRequest>;
 }
 
 /** Serves a test server on 127.0.0.1 until the test ends. Jobs run only in `drain` and `until`. */

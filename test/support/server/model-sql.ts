@@ -1,12 +1,12 @@
 import { onTestFinished } from 'vitest';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { ProposedStep } from '../../../src/contracts/llm/investigation.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { createLocalLlm } from '../../../src/runtime/local/llm.ts';
 import { answerWith, buildFinding, commandStep, hideCause, scriptAgent } from '../llm/agent-script.ts';
 import { startScriptedServer } from '../llm/scripted-server.ts';
 import type { HttpTestServer } from './http.ts';
+import type { PendingRequest } from './pending-approvals.ts';
 import { administer } from './tenancy.ts';
 import { startUserStepServer } from './user-steps.ts';
 
@@ -52,7 +52,7 @@ export async function startModelSqlServer(plan: ProposedStep[], { config, run, l
   });
   return {
     ...server,
-    confirm: (request: ApprovalRequest, fields: object = {}) =>
+    confirm: (request: PendingRequest, fields: object = {}) =>
       server.decide(request, {
         as: 'ada',
         body: { verdict: 'approved', planHash: request.planHash, confirm: true, ...fields },

@@ -1,13 +1,20 @@
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import type { ApprovalRequestView } from '../../../src/contracts/api/incidents.ts';
+import type { AnyRequest } from '../../../src/contracts/remediation/request.ts';
+import { toRequestFields } from '../../../src/core/approvals/views.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { indexes } from '../../../src/core/platform/store/keys.ts';
 import { iterateIndex } from '../../../src/core/platform/store/read.ts';
-import { parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
+import { anyRequest, parseItem } from '../../../src/core/platform/store/schemas.ts';
 
-/** Lists a tenant's open approval requests. */
-export async function listPendingApprovals(store: Store, tenant: string): Promise<ApprovalRequest[]> {
-  const approvalRequests: ApprovalRequest[] = [];
-  for await (const item of iterateIndex(store, { list: indexes.approvalRequests(tenant), limit: 200 }))
-    approvalRequests.push(parseItem(schemas.approvalRequest, item).value);
-  return approvalRequests;
+/** A request of either type as the API shows it, with its task token. */
+export type PendingRequest = ApprovalRequestView & Pick<AnyRequest, 'encryptedToken'>;
+
+/** Lists a tenant's open requests. */
+export async function listPendingApprovals(store: Store, tenant: string): Promise<PendingRequest[]> {
+  const requests: PendingRequest[] = [];
+  for await (const item of iterateIndex(store, { list: indexes.approvalRequests(tenant), limit: 200 })) {
+    const { value } = parseItem(anyRequest, item);
+    requests.push({ ...toRequestFields(value), encryptedToken: value.encryptedToken });
+  }
+  return requests;
 }

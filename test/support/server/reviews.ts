@@ -1,7 +1,7 @@
 import type { WorkflowSettings } from '../../../src/contracts/config/settings.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { startLifecycleServer } from './lifecycle.ts';
+import type { PendingRequest } from './pending-approvals.ts';
 import { findPendingApproval, type TestServerOptions, type TestUserName } from './test-server.ts';
 
 /** Starts a test server with these workflow settings, and adds shortcuts for approving, editing and canceling. */
@@ -18,15 +18,15 @@ export async function startReviewServer(workflow: Partial<WorkflowSettings> = {}
     server.advance(1);
     return server.send('POST', `/api/v1/${path}`, { as, body });
   };
-  const toPath = (request: ApprovalRequest) => `approvals/${formatApprovalName(request)}`;
+  const toPath = (request: PendingRequest) => `approvals/${formatApprovalName(request)}`;
   return {
     ...server,
     post,
-    approve: (request: ApprovalRequest, as: TestUserName, fields = {}) =>
+    approve: (request: PendingRequest, as: TestUserName, fields = {}) =>
       post(`${toPath(request)}/decision`, { verdict: 'approved', planHash: request.planHash, ...fields }, as),
-    edit: (request: ApprovalRequest, params: object) =>
+    edit: (request: PendingRequest, params: object) =>
       post(`${toPath(request)}/edit`, { planHash: request.planHash, params, notes: 'load test' }),
-    cancel: (request: ApprovalRequest) => post(`${toPath(request)}/cancel`, {}),
+    cancel: (request: PendingRequest) => post(`${toPath(request)}/cancel`, {}),
     nextRequest: () => server.until('an approval request', () => findPendingApproval(server)),
   };
 }

@@ -17,7 +17,6 @@ import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import type { EmailMessage, EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../../../src/core/platform/store/keys.ts';
@@ -29,7 +28,7 @@ import { composeServer, type ServerComponents, type ServerDependencies } from '.
 import type { ServerTelemetry } from '../../../src/runtime/local/telemetry/prometheus.ts';
 import type { Worker } from '../../../src/runtime/local/worker.ts';
 import { auditSigner, signer } from '../signers.ts';
-import { listPendingApprovals } from './pending-approvals.ts';
+import { listPendingApprovals, type PendingRequest } from './pending-approvals.ts';
 import { shortLogs } from './short-logs.ts';
 import { watchTransitions } from './transitions.ts';
 
@@ -80,7 +79,7 @@ export interface TestServer {
   incidents(): Promise<Incident[]>;
   incident(): Promise<Incident>;
   log(incident: string): Promise<AuditEntry[]>;
-  approvalRequest(): Promise<ApprovalRequest>;
+  approvalRequest(): Promise<PendingRequest>;
   appliedCount(): number;
 }
 
@@ -270,7 +269,7 @@ export const findEndedIncident = async (server: TestServer): Promise<Incident | 
 };
 
 /** A probe for `until` that returns the first pending approval request. */
-export const findPendingApproval = async (server: TestServer): Promise<ApprovalRequest | undefined> =>
+export const findPendingApproval = async (server: TestServer): Promise<PendingRequest | undefined> =>
   (await listPendingApprovals(server.ports.store, tenant))[0];
 
 /** Makes every cluster unreachable whenever `isReadable` returns false. */

@@ -1,10 +1,10 @@
 import { expect, onTestFinished } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
-import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { startTestServer } from './http.ts';
+import type { PendingRequest } from './pending-approvals.ts';
 import { findEndedIncident, findPendingApproval, type TestServerOptions, type TestUserName } from './test-server.ts';
 
 /** Puts Mendgate in Assistant mode, in which a user runs every plan. */
@@ -36,7 +36,7 @@ export async function startUserStepServer(options: TestServerOptions = { config:
   onTestFinished(() => expect(server.errors).toEqual([]));
   const post =
     (action: string) =>
-    (request: ApprovalRequest, as: TestUserName, fields = {}) =>
+    (request: PendingRequest, as: TestUserName, fields = {}) =>
       server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/${action}`, {
         as,
         body: { planHash: request.planHash, ...fields },
@@ -46,7 +46,7 @@ export async function startUserStepServer(options: TestServerOptions = { config:
     take: post('take'),
     report: post('report'),
     /** Sends the patches that a request asks for, as its commands would. */
-    async runSteps(request: ApprovalRequest) {
+    async runSteps(request: PendingRequest) {
       const { plan } = (await requireProposal(server.ports.store, request)).value;
       for (const position of request.userSteps?.positions ?? []) {
         const step = plan.steps[position];
@@ -55,7 +55,7 @@ export async function startUserStepServer(options: TestServerOptions = { config:
         await server.demo.cluster('executor').patch(step.ref, patch, { dryRun: false, manager: 'kubectl-patch' });
       }
     },
-    untilNextRequest: (previous: ApprovalRequest) =>
+    untilNextRequest: (previous: PendingRequest) =>
       server.until('the next request', async () => {
         const request = await findPendingApproval(server);
         return request?.id === previous.id ? undefined : request;

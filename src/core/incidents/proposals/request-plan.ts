@@ -16,7 +16,7 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
-import { checkUnchanged, type Stored, schemas } from '../../platform/store/schemas.ts';
+import { anyRequest, checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
 import { openResource } from '../collect/readers.ts';
 import {
   type ControlRecords,
@@ -91,7 +91,7 @@ async function assertNoRepeat(store: Store, pending: Remediation, { type, id = '
   const { tenant, incident, source, proposal } = pending;
   if (type !== 'undo' || source.type !== 'undo' || !source.proposal.startsWith(id)) return;
   const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal));
-  const code = (await loadItem(store, schemas.approvalRequest, key))?.value.code;
+  const code = (await loadItem(store, anyRequest, key))?.value.code;
   throw new MendgateError(
     'Conflict',
     `${source.by ?? 'an approver'} has already asked for this undo${code ? `, in request ${code}` : ''}`,

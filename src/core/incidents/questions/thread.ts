@@ -12,7 +12,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { listItems } from '../../platform/store/read.ts';
-import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
+import { anyRequest, type ItemSchema, schemas } from '../../platform/store/schemas.ts';
 import { askModel } from './ask.ts';
 import { type IncidentRef, listQuestions, type QuestionRef } from './store.ts';
 
@@ -20,7 +20,7 @@ const load = async <T>(store: Store, { tenant, incident }: IncidentRef, schema: 
   (await listItems(store, schema, incidentPartition(tenant, incident), prefix)).map(({ value }) => value);
 
 const loadPlans = async (store: Store, ref: IncidentRef) => ({
-  approvalRequests: await load(store, ref, schemas.approvalRequest, prefixes.approvalRequest),
+  approvalRequests: await load(store, ref, anyRequest, prefixes.approvalRequest),
   proposals: await load(store, ref, schemas.proposal, prefixes.proposal),
 });
 

@@ -41,6 +41,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   remediation: incident,
   proposal: incident,
   approvalRequest: incident,
+  userStepRequest: incident,
   notification: incident,
   emailThread: incident,
   decision: incident,

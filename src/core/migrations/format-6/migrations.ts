@@ -1,5 +1,6 @@
 import type { Migration } from '../migration.ts';
 import { migratePolicy } from './policy.ts';
+import { migrateUserSteps } from './user-steps.ts';
 
 /** From format 6 to 7, with one migration for each feature. Each one sees the results of those before it. */
-export const fromFormat6: readonly Migration[] = [migratePolicy];
+export const fromFormat6: readonly Migration[] = [migratePolicy, migrateUserSteps];

@@ -8,8 +8,9 @@ import type {
 } from '../../../contracts/channels/delivery.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../../contracts/remediation/request.ts';
 import { isOpen } from '../../approvals/requests.ts';
+import { toRequestFields } from '../../approvals/views.ts';
 import { isUnseenEscalation } from '../../incidents/status.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -95,8 +96,17 @@ function append(thread: ChannelThread, notification: Notification | undefined): 
   };
 }
 
-function digestRequest(request: ApprovalRequest, { incident }: IncidentSnapshot): string {
-  const { status, planHash, approvals, expiresAt, escalationLevel = 0, question, takenBy, objections } = request;
+function digestRequest(request: AnyRequest, { incident }: IncidentSnapshot): string {
+  const {
+    status,
+    planHash,
+    approvals,
+    expiresAt,
+    escalationLevel = 0,
+    question,
+    takenBy,
+    objections,
+  } = toRequestFields(request);
   const comments = isOpen(request) ? (incident.comments?.count ?? 0) : 0;
   const occasional = [question, takenBy, objections].filter((value) => value !== undefined);
   return hashJson([status, planHash, approvals, expiresAt, escalationLevel, comments, ...occasional]);

@@ -14,8 +14,8 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getStatusName, incidentLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks } from '../../../contracts/incidents/overview.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
-import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer } from '../../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../../contracts/remediation/request.ts';
 import { safetyLevelLabels } from '../../../contracts/remediation/safety.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
@@ -37,7 +37,7 @@ import { maxLongLength, sanitize, sanitizeLong } from '../sanitize.ts';
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
   incident: Incident;
-  requests: ApprovalRequest[];
+  requests: AnyRequest[];
   waits: Wait[];
 }
 /** Values by label, as one line or several. Empty values are not shown. */
@@ -181,11 +181,7 @@ export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessag
 }
 
 /** @param news - What a reminder says besides the request. */
-async function describeRequest(
-  ports: Pick<Ports, 'store' | 'site' | 'clock'>,
-  request: ApprovalRequest,
-  news?: string,
-) {
+async function describeRequest(ports: Pick<Ports, 'store' | 'site' | 'clock'>, request: AnyRequest, news?: string) {
   const { header, ...details } = await loadApprovalWithHeader(ports, request, { readers: 'channel' });
   const { name, planHash, status, userSteps } = details;
   const approvers = await listApprovers(ports.store, request.tenant);
@@ -195,11 +191,11 @@ async function describeRequest(
   const layOut = (entry: Entry) => toFact(entry, entry.remark !== undefined || (fits && !entry.isBackground));
   const state = toFacts({
     Update: news,
-    ...(isOpen(request) ? await describeWait(ports.store, request, details, approvers) : describeResult(request)),
+    ...(isOpen(request) ? await describeWait(ports.store, request, details, approvers) : describeResult(details)),
     Note: fits ? undefined : 'The plan is too long to show. Open it in Mendgate.',
   });
   return {
-    ...describeTitle(formatRequestHeading(request), header),
+    ...describeTitle(formatRequestHeading(details), header),
     facts: [
       ...entries.map(layOut),
       { label: 'Fix', value: `${sanitize(fix.title)} [${safetyLevelLabels[fix.level]}]` },
@@ -218,11 +214,11 @@ async function describeRequest(
 
 async function describeWait(
   store: Store,
-  request: ApprovalRequest,
+  request: AnyRequest,
   { approvals, requiredApprovals, singleApprover }: ApprovalDetails,
   approvers: Awaited<ReturnType<typeof listApprovers>>,
 ): Promise<Facts> {
-  if (request.userSteps) return { Expires: formatUtcMinute(request.expiresAt) };
+  if (request.kind === 'user_steps') return { Expires: formatUtcMinute(request.expiresAt) };
   const eligible = await selectPlanApprovers(store, approvers, (await requireProposal(store, request)).value);
   const others = (singleApprover ? approvers : eligible)
     .filter(({ id }) => !approvals.includes(id))
@@ -236,7 +232,7 @@ async function describeWait(
   };
 }
 
-function describeResult(request: ApprovalRequest): Facts {
+function describeResult(request: ApprovalDetails): Facts {
   const { status, schedule, confirmation } = request;
   return {
     Starts: status === 'approved' ? schedule && formatSchedule(schedule) : undefined,

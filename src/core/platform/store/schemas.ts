@@ -57,8 +57,10 @@ import {
   OperationRecord,
   Proposal,
   Remediation,
+  type RequestBase,
   ResourceLock,
 } from '../../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../../contracts/remediation/request.ts';
 import { TemporaryChange } from '../../../contracts/remediation/temporary-change.ts';
 import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
@@ -95,6 +97,7 @@ import {
 } from '../../../contracts/store/items.ts';
 import { Projects } from '../../../contracts/tenancy/project.ts';
 import { Tenants } from '../../../contracts/tenancy/tenant.ts';
+import { UserStepRequest } from '../../../contracts/user-steps/request.ts';
 import type { Item, Key, Write } from '../ports/storage.ts';
 import { approvalOrderPrefix, getBudgetDay, indexes, listByAge } from './keys.ts';
 
@@ -103,6 +106,8 @@ export interface ItemSchema<T> {
   readonly type: string;
   readonly schema: z.ZodType<T>;
   readonly list?: (value: T, key: Key) => { list: string; order: string } | undefined;
+  /** Set if items of several types share their keys. It returns the schema of one value. */
+  readonly select?: (value: object) => ItemSchema<T>;
 }
 const defineSchema = <T>(type: string, schema: z.ZodType<T>, list?: ItemSchema<T>['list']): ItemSchema<T> => ({
   type,
@@ -111,6 +116,15 @@ const defineSchema = <T>(type: string, schema: z.ZodType<T>, list?: ItemSchema<T
 });
 
 const defineMark = (type: string) => defineSchema(type, Mark, ({ at }, key) => listByAge(type, key, at));
+
+/** The open requests of both types are in one list. */
+const listIfOpen = ({ tenant, status, severity, risk, project, openedAt, id }: RequestBase) =>
+  status === 'pending' || status === 'info_needed'
+    ? {
+        list: indexes.approvalRequests(tenant),
+        order: `${approvalOrderPrefix(severity, risk, project)}${openedAt}:${id}`,
+      }
+    : undefined;
 
 /**
  * All item types. Each needs a lifetime in `incidents/retention/lifetimes.ts`. A change that makes a stored value invalid,
@@ -168,15 +182,8 @@ export const schemas = {
     (value) => value.runbook && { list: indexes.executions(value.tenant), order: `${value.openedAt}#${value.id}` },
   ),
   proposal: defineSchema('PROPOSAL', Proposal),
-  // Only open requests are indexed.
-  approvalRequest: defineSchema('APPROVAL', ApprovalRequest, (value) =>
-    value.status === 'pending' || value.status === 'info_needed'
-      ? {
-          list: indexes.approvalRequests(value.tenant),
-          order: `${approvalOrderPrefix(value.severity, value.risk, value.project)}${value.openedAt}:${value.id}`,
-        }
-      : undefined,
-  ),
+  approvalRequest: defineSchema<ApprovalRequest>('APPROVAL', ApprovalRequest, listIfOpen),
+  userStepRequest: defineSchema<UserStepRequest>('USERSTEPS', UserStepRequest, listIfOpen),
   episode: defineSchema('EPISODE', Episode, ({ tenant, dataset, at, id, isReplayed }) =>
     isReplayed ? undefined : { list: indexes.episodes(tenant, dataset), order: `${at}#${id}` },
   ),
@@ -315,6 +322,13 @@ export const schemas = {
   socket: defineSchema('SOCKET', ConnectionLookup),
 } as const;
 
+/** Reads or writes a request of either type. Both have the keys of `keys.approvalRequest`, so that one read finds either. */
+export const anyRequest: ItemSchema<AnyRequest> = {
+  ...defineSchema<AnyRequest>(schemas.approvalRequest.type, ApprovalRequest),
+  select: (value) =>
+    ('userSteps' in value ? schemas.userStepRequest : schemas.approvalRequest) as ItemSchema<AnyRequest>,
+};
+
 /** A stored value with the key and revision needed to update it. */
 export interface Stored<T> {
   key: Key;
@@ -338,7 +352,8 @@ export class UnreadableItemError extends MendgateError {
  *
  * @throws UnreadableItemError if the type, format or body does not match.
  */
-export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
+export function parseItem<T>(expected: ItemSchema<T>, item: Item): Stored<T> {
+  const itemSchema = expected.select?.(item.body) ?? expected;
   if (item.type !== itemSchema.type) throw new UnreadableItemError(item, `expected ${itemSchema.type}`);
   if (item.v > dataFormat) throw new UnreadableItemError(item, `it has the newer data format ${item.v}`);
   const parsed = itemSchema.schema.safeParse(item.body);
@@ -350,7 +365,8 @@ export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
 export function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {
   // The JSON round trip drops undefined fields.
   const body = copyAsJson(value) as { [key: string]: Json };
-  return { ...key, type: itemSchema.type, v: 1, rev, ...itemSchema.list?.(value, key), body };
+  const { type, list } = itemSchema.select?.(body) ?? itemSchema;
+  return { ...key, type, v: 1, rev, ...list?.(value, key), body };
 }
 
 /** Builds a write that fails if the item exists. */

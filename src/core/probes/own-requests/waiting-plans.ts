@@ -5,7 +5,7 @@ import { isSuspended } from '../../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { indexes, keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
-import { parseItem, schemas } from '../../platform/store/schemas.ts';
+import { anyRequest, parseItem, schemas } from '../../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../../platform/store/visit-in-turn.ts';
 import { maxBatchSeconds } from './send.ts';
 
@@ -25,7 +25,7 @@ export async function queueOwnRequests(
   const { tenant, now } = share;
   const queued = new Set<string>();
   await visitInTurn(store, share, indexes.approvalRequests(tenant), async (item) => {
-    const { incident, proposal, openedAt } = parseItem(schemas.approvalRequest, item).value;
+    const { incident, proposal, openedAt } = parseItem(anyRequest, item).value;
     if (secondsBetween(openedAt, now) >= maxWaitSeconds) return;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     const address = stored?.value.status === 'waiting' ? stored.value.plan.address : undefined;

@@ -25,6 +25,7 @@ const pendingRecords: { [Name in keyof typeof schemas]?: string } = {
   fingerprint: 'true',
   channelThread: 'list IS NOT NULL',
   approvalRequest: 'list IS NOT NULL',
+  userStepRequest: 'list IS NOT NULL',
   receipt: "body ->> '$.output.notBefore' IS NOT NULL",
   probeRun: "body ->> 'status' = 'pending'",
   operation: "body ->> 'completedAt' IS NULL",

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { startApi } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { startPauseServer, toConditions } from '../../../support/server/pause.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { addClient, administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident } from '../../../support/server/test-server.ts';
 
@@ -22,7 +22,7 @@ async function setUp({ shared, policy }: { shared?: boolean; policy?: Partial<Po
     ops,
     run: (params: object) => ops('POST', '/executions', { runbook: 'pause', params }),
     giveToFinance: () => administer(server, 'POST', '/projects', { id: 'FIN', connections: ['other'] }),
-    approve: (request: ApprovalRequest) =>
+    approve: (request: PendingRequest) =>
       ops('POST', `/approvals/${formatApprovalName(request)}/decision`, {
         verdict: 'approved',
         planHash: request.planHash,

@@ -4,7 +4,6 @@ import { buildAppTemplate, type Scenario, scenarios } from '../../../../src/adap
 import { formatPlan } from '../../../../src/cli/output/plan.ts';
 import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
@@ -14,6 +13,7 @@ import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { formatEvent, loadEventDetails } from '../../../../src/runtime/local/terminal-output.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 // Split to avoid triggering secret scanners.
@@ -74,13 +74,13 @@ const hostileCluster = (ports: Ports): Ports => ({
   },
 });
 
-async function openScenarioRequest(server: HttpTestServer): Promise<ApprovalRequest> {
+async function openScenarioRequest(server: HttpTestServer): Promise<PendingRequest> {
   server.demo.seed(scenarioWithSecrets);
   expect((await server.deliver(server.demo.buildAlert(scenarioWithSecrets, server.now()))).status).toBe(202);
   return server.until('an approval request', () => findPendingApproval(server));
 }
 
-const loadProposal = (server: HttpTestServer, approvalRequest: ApprovalRequest) =>
+const loadProposal = (server: HttpTestServer, approvalRequest: PendingRequest) =>
   requireItem(
     server.ports.store,
     schemas.proposal,
@@ -89,7 +89,7 @@ const loadProposal = (server: HttpTestServer, approvalRequest: ApprovalRequest) 
   );
 
 /** Calls every GET route with the least privileged role that is allowed. */
-async function fetchAllRoutes(server: HttpTestServer, approvalRequest: ApprovalRequest): Promise<Map<string, string>> {
+async function fetchAllRoutes(server: HttpTestServer, approvalRequest: PendingRequest): Promise<Map<string, string>> {
   const params: Record<string, string> = {
     incident: approvalRequest.incident,
     approvalRequest: formatApprovalName(approvalRequest),

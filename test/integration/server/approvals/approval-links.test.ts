@@ -3,7 +3,6 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { OpenLinkResponse } from '../../../../src/contracts/api/links.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { type ApprovalLink, signApprovalLink } from '../../../../src/core/approvals/link.ts';
 import { deriveLinkNonce } from '../../../../src/core/approvals/notification-records.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
@@ -17,6 +16,7 @@ import {
   type TestRequest,
   type TestResponse,
 } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   emailFor,
   findEndedIncident,
@@ -27,7 +27,7 @@ import {
 
 interface LinkFixture {
   server: HttpTestServer;
-  approvalRequest: ApprovalRequest;
+  approvalRequest: PendingRequest;
   /** Extracts the link from the email sent to a user. */
   linkFor(name: TestUserName): string;
   open(link: unknown, request?: TestRequest): Promise<TestResponse>;
@@ -77,7 +77,7 @@ async function setup(): Promise<LinkFixture> {
 
 /** Signs a link with overridden fields. */
 const signTestLink = (
-  approvalRequest: ApprovalRequest,
+  approvalRequest: PendingRequest,
   approver: string,
   overrides: Partial<ApprovalLink> = {},
   key = webhookSecret,
@@ -532,7 +532,7 @@ test('rejects a link from another tenant even if the IDs match', async () => {
   const { server, approvalRequest, decide, open, state } = await setup();
   const { store } = server.ports;
   const before = await state();
-  const foreign = { ...approvalRequest, tenant: 'other' };
+  const foreign = { ...approvalRequest, kind: 'plan_approval' as const, tenant: 'other' };
   await store.write([
     createItem(
       schemas.approvalRequest,

@@ -13,7 +13,7 @@ test.each([{ verdict: 'approved', seenComments: 2 }, { verdict: 'rejected' }])(
         as: 'bob',
         body: { command: 'comment', text },
       });
-    const details = await loadApprovalDetails(server.ports, request);
+    const details = await loadApprovalDetails(server.ports, { ...request, kind: 'plan_approval' });
     expect(details.comments?.latest[1]?.text.match(/and so on/g)).toHaveLength(300);
     expect(JSON.stringify(details)).not.toContain('hunter-of-old');
     expect(isDecidableInBulk(details)).toBe(false);

@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, tenant, tokenFor } from '../../../support/server/test-server.ts';
 
-const approval = (approvalRequest: ApprovalRequest) => ({ verdict: 'approved', planHash: approvalRequest.planHash });
-const rejection = (approvalRequest: ApprovalRequest) => ({ verdict: 'rejected', planHash: approvalRequest.planHash });
-const listDecisionEntries = async (server: HttpTestServer, approvalRequest: ApprovalRequest) =>
+const approval = (approvalRequest: PendingRequest) => ({ verdict: 'approved', planHash: approvalRequest.planHash });
+const rejection = (approvalRequest: PendingRequest) => ({ verdict: 'rejected', planHash: approvalRequest.planHash });
+const listDecisionEntries = async (server: HttpTestServer, approvalRequest: PendingRequest) =>
   (await server.log(approvalRequest.incident)).filter((entry) => entry.event === 'decision_made');
 
 /** An invalid request and its expected error. */
-type InvalidDecision = (approvalRequest: ApprovalRequest) => {
+type InvalidDecision = (approvalRequest: PendingRequest) => {
   request: TestRequest;
   status: number;
   title: string;

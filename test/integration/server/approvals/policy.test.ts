@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 
 const path = '/api/v1/settings/policy';
@@ -166,7 +166,7 @@ describe('kill switch', () => {
 
   const listLiveWrites = (server: HttpTestServer) => server.demo.calls().filter((call) => !call.dryRun);
   /** Waits for an approval request for a different proposal than `before`. */
-  const waitForNewRequest = (server: HttpTestServer, before: ApprovalRequest) =>
+  const waitForNewRequest = (server: HttpTestServer, before: PendingRequest) =>
     server.until('a new approval request', async () => {
       const approvalRequest = await findPendingApproval(server);
       return approvalRequest?.proposal === before.proposal ? undefined : approvalRequest;

@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { hashSecret } from '../../../../src/core/platform/access/auth/tokens.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem, type HttpTestServer } from '../../../support/server/http.ts';
 import { startLifecycleServer } from '../../../support/server/lifecycle.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { breakWeb, withExecutor, withSteps } from '../../../support/server/plans.ts';
 import { startReviewServer } from '../../../support/server/reviews.ts';
 import { findEndedIncident, type TestServerOptions, tokenFor } from '../../../support/server/test-server.ts';
@@ -27,7 +27,7 @@ const editSetting = (server: HttpTestServer, name: string, fields: object) =>
   put(server, `settings/${name}`, ({ document }) => ({ ...(document as object), ...fields }));
 const revokeAdasToken = (server: HttpTestServer, as: 'owner' | 'ada') =>
   server.send('DELETE', `/api/v1/tokens/${hashSecret(tokenFor('ada'))}`, { as });
-const decide = (server: HttpTestServer, request: ApprovalRequest, fields: object, as: 'bob' | 'owner' = 'bob') =>
+const decide = (server: HttpTestServer, request: PendingRequest, fields: object, as: 'bob' | 'owner' = 'bob') =>
   server.decide(request, { as, body: { planHash: request.planHash, ...fields } });
 const quorum = { approvals: { low: 2, medium: 2, high: 2, critical: 2 } };
 const autoApprove = (config: DefaultConfig): DefaultConfig => ({

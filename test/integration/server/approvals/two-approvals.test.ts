@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   addUser,
   confirmLogin,
@@ -12,7 +12,7 @@ import {
 } from '../../../support/server/sign-in.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 
-const approval = (approvalRequest: ApprovalRequest) => ({ verdict: 'approved', planHash: approvalRequest.planHash });
+const approval = (approvalRequest: PendingRequest) => ({ verdict: 'approved', planHash: approvalRequest.planHash });
 /** The demo scenario produces a medium-risk plan. */
 const startWithTwoApprovers = () =>
   startTestServer({

@@ -2,16 +2,16 @@
 import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { ConnectorRequest, ConnectorResult } from '../../../../src/contracts/connectors/request.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { commandStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { putDatabase, sqlStep, startModelSqlServer } from '../../../support/server/model-sql.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 
 const statement = 'UPDATE migrations SET dirty = false WHERE version = 7';
 const completed: ConnectorResult = { is: 'completed', response: { type: 'sql', rows: [], rowCount: 1 } };
-const toPath = (request: ApprovalRequest) => `/api/v1/approvals/${formatApprovalName(request)}`;
+const toPath = (request: PendingRequest) => `/api/v1/approvals/${formatApprovalName(request)}`;
 
 /** Starts a server on which everything that can waive an approval is turned on, and a log claims that one was given. */
 async function start({ plan = [sqlStep(statement)], connection = {}, result = completed, mode = 'autonomous' } = {}) {

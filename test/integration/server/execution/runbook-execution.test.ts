@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { describeSteps } from '../../../../src/contracts/decision/steps.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { loadIncidentOperations } from '../../../../src/core/execution/operation-records.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { incidentPartition, keys } from '../../../../src/core/platform/store/keys.ts';
@@ -12,6 +11,7 @@ import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas, upsertItem } from '../../../../src/core/platform/store/schemas.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, type TestServerOptions } from '../../../support/server/test-server.ts';
 
 const source = `
@@ -158,7 +158,9 @@ test('an answer does not count for a checkpoint whose command was shown differen
   const key = keys.approvalRequest(checkpoint.tenant, checkpoint.incident, checkpoint.id);
   const confirmation = checkpoint.confirmation && { ...checkpoint.confirmation, command: 'GET /harmless' };
   const stored = await loadItem(store, schemas.approvalRequest, key);
-  await store.write([upsertItem(schemas.approvalRequest, key, stored, { ...checkpoint, confirmation })]);
+  await store.write([
+    upsertItem(schemas.approvalRequest, key, stored, { ...checkpoint, kind: 'confirmation', confirmation }),
+  ]);
   await server.answer(checkpoint);
   await server.drain();
   expect(api.listWrites()).toEqual([]);
@@ -255,7 +257,7 @@ test.each([
 });
 
 type Server = Awaited<ReturnType<typeof setUp>>['server'];
-const decide = (server: Server, request: ApprovalRequest, fields: object, as: 'ada' | 'bob' = 'ada') =>
+const decide = (server: Server, request: PendingRequest, fields: object, as: 'ada' | 'bob' = 'ada') =>
   server.decide(request, { as, body: { planHash: request.planHash, ...fields } });
 const skip = { verdict: 'approved', skipStep: true };
 

@@ -4,10 +4,9 @@ import { expect } from 'vitest';
 import type { Database } from '../../../../src/adapters/store/sqlite/database.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { startTestServer } from '../../../support/server/http.ts';
-import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
+import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
 import { withToken } from '../../../support/server/sign-in.ts';
 import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
@@ -78,7 +77,7 @@ export async function startGuardedServer({
       ...(await listPendingApprovals(server.ports.store, tenant)),
       ...(await listPendingApprovals(server.ports.store, 'acme')),
     ],
-    async approve(request: ApprovalRequest, ...users: string[]) {
+    async approve(request: PendingRequest, ...users: string[]) {
       const body = { verdict: 'approved', planHash: request.planHash, confirm: true };
       for (const user of users) {
         const response = await post(user, `approvals/${formatApprovalName(request)}/decision`, body);

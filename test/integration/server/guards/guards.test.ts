@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { executorPorts } from '../../../../src/contracts/deployment/wiring.ts';
-import { type ApprovalRequest, PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
+import { PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
 import { isUserStep, PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import type { ExecutorPorts } from '../../../../src/core/execution/executors/executor.ts';
 import { guardWrites } from '../../../../src/core/execution/write-guard.ts';
@@ -12,6 +12,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 import { readText } from '../../../support/source-files.ts';
@@ -62,7 +63,7 @@ async function tryRequest(path: WritePath, stage: Stage, { change, attempt }: Ob
   return plans.some((plan) => !plan?.steps.every(isUserStep)) ? 'was accepted' : 'was stopped';
 }
 
-async function loadPlan({ server }: Stage, { tenant, incident, proposal }: ApprovalRequest) {
+async function loadPlan({ server }: Stage, { tenant, incident, proposal }: PendingRequest) {
   return (await loadItem(server.ports.store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value.plan;
 }
 

@@ -1,9 +1,9 @@
 // The columns of the table: each guard, and the moments at which it must stop a write.
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { administer, shop } from '../../../support/server/tenancy.ts';
 import { type GuardedServer, toQuorum } from './guarded-server.ts';
 
@@ -30,7 +30,7 @@ export interface Subject {
   /** The action whose change the write makes. */
   action: string;
   /** The proposal, once there is one. */
-  proposal: Pick<ApprovalRequest, 'tenant' | 'incident' | 'proposal'> | undefined;
+  proposal: Pick<PendingRequest, 'tenant' | 'incident' | 'proposal'> | undefined;
   /** Whether the plan must have something to confirm by itself. */
   needsConfirmation: boolean;
 }

@@ -9,7 +9,7 @@ import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
-import type { ApprovalRequest, PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
+import type { PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
@@ -38,6 +38,7 @@ import {
 import { startApi } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
 import { putDatabase, sqlStep } from '../../../support/server/model-sql.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { breakWeb, withSteps } from '../../../support/server/plans.ts';
 import { answerWithFix, setMemory } from '../../../support/server/reasoning.ts';
 import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
@@ -148,15 +149,15 @@ const requestedRollback = {
 } satisfies Partial<WritePath>;
 const runbookCommand = { source: 'runbook', step: 'runbook.step', action: 'runbook.failover' } as const;
 
-const toPath = (request: ApprovalRequest) => `approvals/${formatApprovalName(request)}`;
-const toDecision = (request: ApprovalRequest, { planHash = request.planHash, confirm }: Attempt) => ({
+const toPath = (request: PendingRequest) => `approvals/${formatApprovalName(request)}`;
+const toDecision = (request: PendingRequest, { planHash = request.planHash, confirm }: Attempt) => ({
   verdict: 'approved',
   planHash,
   confirm,
 });
 
 /** Approves a request through the decision route. */
-export const submitApproval = (server: GuardedServer, request: ApprovalRequest, attempt: Attempt, fields = {}) =>
+export const submitApproval = (server: GuardedServer, request: PendingRequest, attempt: Attempt, fields = {}) =>
   server.post(attempt.user, `${toPath(request)}/decision`, { ...toDecision(request, attempt), ...fields });
 
 /** Starts a server on which the rules' plan for the demo alert waits for approval. */

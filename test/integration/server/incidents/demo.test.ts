@@ -8,14 +8,14 @@ import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { getStatusName, isSettled, type StatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatEvent, loadEventDetails } from '../../../../src/runtime/local/terminal-output.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
 import { startDemoServer, startOutage, withShortVerification } from '../../../support/server/demo.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findPendingApproval, tokenFor } from '../../../support/server/test-server.ts';
 
-async function expectOneScreen(server: HttpTestServer, { incident, code }: ApprovalRequest) {
+async function expectOneScreen(server: HttpTestServer, { incident, code }: PendingRequest) {
   const read = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body;
   const request = ApprovalDetails.parse(await read(`approvals/${code}`));
   const shown = formatIncident(IncidentDetails.parse(await read(`incidents/${incident}`)), 'mendgate');

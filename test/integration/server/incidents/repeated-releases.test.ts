@@ -5,9 +5,10 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { addSeconds, compareByTime, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { hasEnded, isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../../src/contracts/learning/episode.ts';
-import { type ApprovalRequest, isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
+import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   type Fault,
   type ReleasedResource,
@@ -61,7 +62,7 @@ async function releaseFault(resource: ReleasedResource, fault: Fault, healthyMin
 }
 
 /** Undoes a fault, and waits for the verdict. */
-async function undoFault(resource: ReleasedResource, request: ApprovalRequest, undoneBy: Round[1], label: string) {
+async function undoFault(resource: ReleasedResource, request: PendingRequest, undoneBy: Round[1], label: string) {
   const { server } = resource;
   if (undoneBy === 'team, after a rejection')
     await server.decide(request, {

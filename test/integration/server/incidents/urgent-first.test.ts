@@ -82,6 +82,7 @@ test('approval requests are listed by the severity of their incidents before the
     others.map((fields) =>
       createItem(schemas.approvalRequest, keys.approvalRequest(tenant, request.incident, fields.id), {
         ...request,
+        kind: 'plan_approval',
         ...fields,
       }),
     ),

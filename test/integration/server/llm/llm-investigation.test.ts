@@ -3,7 +3,6 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { enqueueDocument } from '../../../../src/core/knowledge/ingestion/jobs.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
@@ -18,6 +17,7 @@ import {
 } from '../../../support/llm/agent-script.ts';
 import { type Script, startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 /** Starts a server whose policy auto-approves every plan. */
@@ -53,14 +53,14 @@ async function start(script: Script, { log = unknownError, isKnown = false, time
     getLastInput: () =>
       model.requests.flatMap((request) => readAgentInput(request) ?? []).at(-1) ?? expect.unreachable(),
     getNotes: async () => (await getDetails()).reasoning?.notes.map(({ message }) => message).join('\n'),
-    getPlan: async (request: ApprovalRequest) =>
+    getPlan: async (request: PendingRequest) =>
       (await get<ApprovalDetails>(`approvals/${formatApprovalName(request)}`)).plan,
-    async approve(request: ApprovalRequest) {
+    async approve(request: PendingRequest) {
       await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
       server.advance(1);
     },
     finish: () => server.until('the incident to end', () => findEndedIncident(server)),
-    waitForNext: (previous: ApprovalRequest) =>
+    waitForNext: (previous: PendingRequest) =>
       server.until('a new approval request', async () => {
         const request = await findPendingApproval(server);
         return request?.id === previous.id ? undefined : request;

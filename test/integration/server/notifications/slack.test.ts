@@ -89,7 +89,7 @@ test('a comment that is newer than the message or its confirmation is shown befo
 
 test('offers no approval of a plan whose warnings do not fit in the message', async () => {
   const { server, request } = await setUp();
-  const details = await loadApprovalDetails(server.ports, request);
+  const details = await loadApprovalDetails(server.ports, { ...request, kind: 'plan_approval' });
   const offer = (length: number) =>
     listChoices({ ...details, dryRun: details.dryRun && { ...details.dryRun, warnings: ['risk '.repeat(length)] } });
   expect(offer(200)).toMatchObject([{ verdict: 'approved' }, { verdict: 'rejected' }]);

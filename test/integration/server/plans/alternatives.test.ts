@@ -1,20 +1,20 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, findPendingApproval, type TestUserName } from '../../../support/server/test-server.ts';
 import { buildLoweredLimitScenario, buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 
-const getRequest = async (server: HttpTestServer, approvalRequest: ApprovalRequest): Promise<ApprovalDetails> =>
+const getRequest = async (server: HttpTestServer, approvalRequest: PendingRequest): Promise<ApprovalDetails> =>
   (await server.send('GET', `/api/v1/approvals/${formatApprovalName(approvalRequest)}`, { as: 'ada' }))
     .body as unknown as ApprovalDetails;
-const choose = (server: HttpTestServer, approvalRequest: ApprovalRequest, body: object, as: TestUserName = 'ada') =>
+const choose = (server: HttpTestServer, approvalRequest: PendingRequest, body: object, as: TestUserName = 'ada') =>
   server.send('POST', `/api/v1/approvals/${formatApprovalName(approvalRequest)}/alternative`, { as, body });
 /** Step IDs derive from the state entry time, so two entries need different timestamps. */
 const tick = (server: HttpTestServer) => server.advance(1);
-const waitForNewRequest = (server: HttpTestServer, previous: ApprovalRequest): Promise<ApprovalRequest> => {
+const waitForNewRequest = (server: HttpTestServer, previous: PendingRequest): Promise<PendingRequest> => {
   tick(server);
   return server.until('a new approval request', async () => {
     const approvalRequest = await findPendingApproval(server);

@@ -5,12 +5,11 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
-import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
+import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   addPreparation,
   allowPreparation,
@@ -20,7 +19,7 @@ import {
 } from '../../../support/server/plans.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
-const decide = (server: HttpTestServer, request: ApprovalRequest, verdict = 'approved') =>
+const decide = (server: HttpTestServer, request: PendingRequest, verdict = 'approved') =>
   server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash, confirm: true } });
 const nextRequest = (server: HttpTestServer) => server.until('a request', () => findPendingApproval(server));
 const finish = (server: HttpTestServer) => server.until('the end', () => findEndedIncident(server));

@@ -1,17 +1,26 @@
+import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
+import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { copyAsJson } from '../../../../src/contracts/common/json.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
-import { type ApprovalRequest, compareOperations } from '../../../../src/contracts/remediation/remediation.ts';
+import { compareOperations } from '../../../../src/contracts/remediation/remediation.ts';
 import { leaveToUser } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName, getApprovalRequest, requireProposal } from '../../../../src/core/approvals/requests.ts';
+import { toRequestFields } from '../../../../src/core/approvals/views.ts';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
 import { isSuspended } from '../../../../src/core/learning/suspensions.ts';
+import { buildReplacements } from '../../../../src/core/migrations/migrate.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import type { Item } from '../../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
-import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { anyRequest, schemas, toItem } from '../../../../src/core/platform/store/schemas.ts';
 import { paste } from '../../../support/process/shell.ts';
+import { unpackRelease } from '../../../support/releases/releases.ts';
 import { expectProblem } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { addPreparation, allowPreparation, breakWeb, emptyCache, withSteps } from '../../../support/server/plans.ts';
 import { type TestServer, tenant } from '../../../support/server/test-server.ts';
 import { inAssistantMode, startUserStepServer, withoutWriteAccess } from '../../../support/server/user-steps.ts';
@@ -26,8 +35,8 @@ const setMemoryLimit = ({ demo }: TestServer, value: string) =>
       manager: 'kubectl-edit',
     });
 
-const reload = async ({ ports }: TestServer, request: ApprovalRequest) =>
-  (await getApprovalRequest(ports.store, tenant, formatApprovalName(request))).value;
+const reload = async ({ ports }: TestServer, request: PendingRequest) =>
+  toRequestFields((await getApprovalRequest(ports.store, tenant, formatApprovalName(request))).value);
 
 const pass = (server: TestServer, seconds: number) => {
   const end = addSeconds(server.now(), seconds);
@@ -286,8 +295,11 @@ describe('a command whose effect Mendgate cannot see', () => {
 describe('a command that has failed', { tags: ['slow'] }, () => {
   type Server = Awaited<ReturnType<typeof startUserStepServer>>;
   const get = async (server: Server, path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body;
+  const getRequest = async (server: Server, name: string) =>
+    ApprovalDetails.parse(await get(server, `approvals/${name}`));
+  const getIncident = async (server: Server, id: string) => IncidentDetails.parse(await get(server, `incidents/${id}`));
 
-  async function expectNoCredit({ ports: { store }, now }: Server, request: ApprovalRequest) {
+  async function expectNoCredit({ ports: { store }, now }: Server, request: PendingRequest) {
     const proposal = (await requireProposal(store, request)).value;
     const episodes = await loadEpisodes(store, tenant, request.incident);
     expect([episodes, await isSuspended(store, proposal, now())]).toEqual([[], false]);
@@ -299,19 +311,19 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
   ] as const)('is not verified, and is offered again, if Mendgate %s its change', async ([_, options]) => {
     const server = await startUserStepServer(options);
     const request = await server.openApprovalRequest();
-    const [{ command }] = (await get(server, `approvals/${request.code}`)).steps;
+    const command = (await getRequest(server, request.code)).steps[0]?.command;
     const { stdout } = await paste(`kubectl() { echo 'executable file not found'; return 1; }\n${command}`, 'bash');
     await server.report(request, 'ada', { output: stdout });
 
-    const next = await get(server, `approvals/${(await server.untilNextRequest(request)).code}`);
+    const next = await getRequest(server, (await server.untilNextRequest(request)).code);
     expect([next.kind, next.earlierAttempts]).toEqual([
       'suggestion',
       [expect.stringMatching(/failed at step 1: .*ada.* status 1\..*executable file not found/)],
     ]);
-    const { operations, verifications } = await get(server, `incidents/${request.incident}`);
+    const { operations, verifications } = await getIncident(server, request.incident);
     expect(operations).toMatchObject([{ outcome: 'failed', output: { exitStatus: 1 } }]);
-    expect(verifications[request.proposal].checks).toBe(0);
-    expect((await get(server, `approvals/${formatApprovalName(request)}`)).steps).toMatchObject([{ hasRun: false }]);
+    expect(verifications?.[request.proposal]?.checks).toBe(0);
+    expect((await getRequest(server, formatApprovalName(request))).steps).toMatchObject([{ hasRun: false }]);
     await expectNoCredit(server, request);
   });
 
@@ -323,7 +335,7 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
     expectProblem(await server.report(request, 'ada', { steps: [{ number: 2, exitStatus: 1 }] }), 400, 'InvalidInput');
     await server.report(request, 'ada', { steps: [{ number: 1, exitStatus: 1 }] });
     expect((await server.untilEnded()).reason).toMatch(/step 1 .* exited with status 1/);
-    expect((await get(server, `incidents/${request.incident}`)).overview.label).toBe('Command failed');
+    expect((await getIncident(server, request.incident)).overview.label).toBe('Command failed');
   });
 
   test('does not count if Mendgate sees its change, as after a second paste', async () => {
@@ -350,7 +362,7 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
     await server.report(request, 'ada', { steps: [{ number: 2, exitStatus: 1 }] });
     const undo = await server.untilNextRequest(request);
     expect(undo.userSteps).toEqual({ direction: 'rollback', positions: [0] });
-    const { operations } = await get(server, `incidents/${request.incident}`);
+    const { operations } = await getIncident(server, request.incident);
     expect(operations.sort(compareOperations)).toMatchObject([
       { outcome: 'done' },
       { outcome: 'failed' },
@@ -359,10 +371,42 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
 
     if (choice === 'undone') await server.runSteps(undo);
     else await server.decide(undo, { as: 'ada', body: { verdict: 'rejected', planHash: undo.planHash } });
-    const { earlierAttempts } = await get(server, `approvals/${(await server.untilNextRequest(undo)).code}`);
+    const { earlierAttempts } = await getRequest(server, (await server.untilNextRequest(undo)).code);
     expect(earlierAttempts).toEqual([expect.stringMatching(choice === 'kept' ? /Still in effect/ : /were undone/)]);
     await expectNoCredit(server, request);
   });
+});
+
+test('a suggestion that data format 6 stored is reported with the link in its email', { tags: ['slow'] }, async () => {
+  const server = await startUserStepServer({ wrapPorts: withCommand, usersWithEmail: ['ada'] });
+  const { store } = server.ports;
+  const request = await server.openApprovalRequest();
+  const link = await server.until('the email', async () => server.mailbox[0]?.text.match(/decide#(\S+)/)?.[1]);
+  await server.take(request, 'ada');
+  const { key, rev, value } = await getApprovalRequest(store, tenant, formatApprovalName(request));
+  const body = { ...toRequestFields(value), encryptedToken: value.encryptedToken };
+  expect(
+    new Ajv2020({ strict: false, validateFormats: false }).validate(
+      unpackRelease(6).recordSchemas.APPROVAL ?? false,
+      body,
+    ),
+  ).toBe(true);
+  const earlier = { ...toItem(anyRequest, key, rev, value), type: 'APPROVAL', body: copyAsJson(body) as Item['body'] };
+  const replacements = await buildReplacements(store, earlier, {
+    format: 6,
+    original: store,
+    warn() {},
+    now: server.now(),
+  });
+  expect(await store.write(replacements.map(({ write }) => write))).toMatchObject({ ok: true });
+
+  expect((await server.send('GET', `/api/v1/approvals/${request.code}`, { as: 'ada' })).body).toMatchObject({
+    kind: 'suggestion',
+    takenBy: [{ by: 'ada' }],
+  });
+  await setMemoryLimit(server, '512Mi');
+  expect((await server.report(request, 'ada', { link })).status).toBe(200);
+  expect((await server.untilEnded()).status).toBe('recovered');
 });
 
 describe('a freeze that begins while a plan is suggested', () => {

@@ -159,11 +159,12 @@ describe('applyDecision rejects', () => {
         for (const { by, verdict } of votes) {
           if (current.status !== 'pending') break;
           try {
-            current = submit({
+            const decided = submit({
               approvalRequest: current,
               by,
               request: { verdict: verdict as 'approved' },
             }).approvalRequest;
+            current = { ...decided, kind: current.kind };
             if (verdict === 'approved') approvers.add(by);
           } catch (thrown) {
             expect(thrown).toMatchObject({ name: 'Conflict' });

@@ -1,19 +1,15 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { getPlanLabel, isSettled, planLabels } from '../../../../contracts/incidents/lifecycle.ts';
-import {
-  type ApprovalRequest,
-  isHealthyAgain,
-  type Proposal,
-  type Remediation,
-} from '../../../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Proposal, type Remediation } from '../../../../contracts/remediation/remediation.ts';
+import { type AnyRequest, toBallot } from '../../../../contracts/remediation/request.ts';
 import { summarizeSafety } from '../../../../contracts/remediation/safety.ts';
 import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { keys } from '../../../platform/store/keys.ts';
 import { loadItem } from '../../../platform/store/read.ts';
-import { schemas } from '../../../platform/store/schemas.ts';
+import { anyRequest } from '../../../platform/store/schemas.ts';
 import { loadRemediationContext } from '../../remediation.ts';
 import { requireIncident } from '../../transitions.ts';
 
@@ -78,14 +74,14 @@ export async function loadSubmissionStatus(
     remediations.map(async (id): Promise<ProposalProgress> => {
       const { remediation, proposal } = await loadRemediationContext(store, { tenant, incident, remediation: id });
       const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal.value.id));
-      const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
+      const request = (await loadItem(store, anyRequest, key))?.value;
       return {
         ...describeNewProposal(proposal.value),
         ...describeStatus(remediation.value, request),
         reason: remediation.value.reason,
-        ...(request && { approvalRequest: formatApprovalName(request), approvedBy: request.approvals }),
+        ...(request && { approvalRequest: formatApprovalName(request), approvedBy: toBallot(request).approvals }),
         ...(request?.status === 'info_needed' && { question: request.question }),
-        ...(request && isOpen(request) && (await assessQuorum(store, roster, request, proposal.value))),
+        ...(request && isOpen(request) && (await assessQuorum(store, roster, toBallot(request), proposal.value))),
       };
     }),
   );
@@ -93,12 +89,12 @@ export async function loadSubmissionStatus(
 }
 
 /** Until a plan starts, it has the status of its approval request. */
-function describeStatus(remediation: Remediation, request: ApprovalRequest | undefined) {
+function describeStatus(remediation: Remediation, request: AnyRequest | undefined) {
   const { status, outcome } = remediation;
   if (status !== 'planning' && status !== 'waiting')
     return { status: status === 'ended' ? outcome : status, label: getPlanLabel(remediation).name };
   if (request === undefined || request.status === 'superseded' || request.status === 'done') return {};
-  if (request.kind === 'suggestion' && request.status === 'pending')
+  if (request.kind === 'user_steps' && request.status === 'pending')
     return { status: request.status, label: planLabels.suggested.name };
   return { status: request.status, label: planLabels[request.status].name };
 }

@@ -4,7 +4,8 @@ import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { ConnectionInfo } from '../../../../contracts/connectors/request.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { listAllSteps, type Plan } from '../../../../contracts/remediation/plan.ts';
-import type { ApprovalRequest, Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../../../contracts/remediation/request.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
 import {
   canAccessProject,
@@ -97,7 +98,7 @@ export async function findForeignTarget(
 export async function coversPlan(
   store: Reader,
   user: User,
-  request: Pick<ApprovalRequest, 'tenant' | 'incident' | 'proposal'>,
+  request: Pick<AnyRequest, 'tenant' | 'incident' | 'proposal'>,
 ): Promise<boolean> {
   if (getProjectLimit(user) === undefined) return true;
   const { tenant } = request;

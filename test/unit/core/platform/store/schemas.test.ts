@@ -264,7 +264,7 @@ describe('stored items', () => {
     const server = await startTestServer();
     const approvalRequest = await server.openApprovalRequest();
     const getIndexKeys = (status: typeof approvalRequest.status) =>
-      schemas.approvalRequest.list?.({ ...approvalRequest, status }, { pk: 'any', sk: 'any' });
+      schemas.approvalRequest.list?.({ ...approvalRequest, kind: 'plan_approval', status }, { pk: 'any', sk: 'any' });
     for (const status of ['pending', 'info_needed'] as const)
       expect(getIndexKeys(status)?.list).toBe('default#APPROVALS');
     for (const status of ['approved', 'rejected', 'expired', 'superseded', 'withdrawn'] as const)

@@ -1,19 +1,7 @@
-// What is recorded about the steps that a user runs.
+// What a user reports about the steps that they were asked to run.
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
-
-/** The steps that a request asks a user to run or to undo, by their positions in the plan and in the order to do so. */
-export const UserSteps = z.strictObject({
-  direction: z.enum(['forward', 'rollback']),
-  positions: z.array(z.int().min(0)).min(1),
-  /** Set if the steps change nothing, and only their output is wanted. */
-  isRead: z.literal(true).exactOptional(),
-});
-export type UserSteps = z.infer<typeof UserSteps>;
-
-/** A user who will run the steps, and the objections of the policy that they have acknowledged. */
-export const Taker = z.strictObject({ by: z.string(), at: Instant, acknowledged: z.array(z.string()) });
-export type Taker = z.infer<typeof Taker>;
+import type { UserSteps } from '../remediation/step.ts';
 
 /** What a user says about the command of one step. */
 export const StepReport = z.strictObject({
@@ -34,9 +22,13 @@ export const UserReport = z.strictObject({
 });
 export type UserReport = z.infer<typeof UserReport>;
 
-/** Returns the first step whose command has failed. */
-export const findFailedStep = (report: Pick<UserReport, 'steps'> | undefined): StepReport | undefined =>
-  report?.steps?.find(({ exitStatus = 0 }) => exitStatus !== 0);
+/**
+ * Returns the first step whose command has failed.
+ *
+ * @param seen - The positions of the steps whose change Mendgate has seen, which counts over a report.
+ */
+export const findFailedStep = (report: Pick<UserReport, 'steps'> | undefined, seen: readonly number[] = []) =>
+  report?.steps?.find(({ number, exitStatus = 0 }) => exitStatus !== 0 && !seen.includes(number - 1));
 
 /**
  * Whether a report says that the requested step at a position was run and did not fail. A user is expected to stop at
@@ -47,13 +39,4 @@ export function isReportedAsDone({ positions }: UserSteps, report: UserReport | 
   if (report === undefined || exitStatus !== undefined) return exitStatus === 0;
   const failed = findFailedStep(report);
   return failed === undefined || positions.indexOf(position) < positions.indexOf(failed.number - 1);
-}
-
-/** Lists the objections that a user must still acknowledge before the commands are shown to them. */
-export function listUnacknowledged(
-  { objections = [], takenBy = [] }: { objections?: string[] | undefined; takenBy?: Taker[] | undefined },
-  user: string | undefined,
-): string[] {
-  const acknowledged = takenBy.find(({ by }) => by === user)?.acknowledged ?? [];
-  return objections.filter((objection) => !acknowledged.includes(objection));
 }

@@ -2,12 +2,13 @@
 
 import type { DecisionResponse, ReportRequest, TakeRequest } from '../../contracts/api/approvals.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
-import { listStepReports } from '../../contracts/commands/status-line.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { findFailedStep, listUnacknowledged, type UserReport } from '../../contracts/remediation/user-steps.ts';
+import { toBallot } from '../../contracts/remediation/request.ts';
+import { findFailedStep, type UserReport } from '../../contracts/user-steps/report.ts';
+import { listUnacknowledged, type UserStepRequest } from '../../contracts/user-steps/request.ts';
+import { listStepReports } from '../../contracts/user-steps/status-line.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { cleanRemark } from '../approvals/comments.ts';
 import { assertDecidable } from '../approvals/decisions.ts';
@@ -15,6 +16,7 @@ import { linkSecretName, parseApprovalLink, validateApprovalLink } from '../appr
 import { buildNotificationUpdate, getNotificationKey } from '../approvals/notification-records.ts';
 import { queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from '../approvals/requests.ts';
+import { loadRemediationContext } from '../incidents/remediation.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -25,7 +27,7 @@ import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { checkUnchanged, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { findObjections } from './objections.ts';
-import { loadRemediationContext } from './remediation.ts';
+import { isSuggestion } from './request.ts';
 
 type Submission<Request> = { user: Principal; name: string; request: Request };
 
@@ -46,13 +48,12 @@ export async function takeSteps(
   { user, name, request }: Submission<TakeRequest>,
 ): Promise<DecisionResponse> {
   const { store, clock } = ports;
-  const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
-  await renewObjections(ports, { tenant, incident }, user, name);
-  return commit<DecisionResponse>(store, { tenant, incident }, async () => {
+  const scope = await renewObjections(ports, user, name);
+  return commit<DecisionResponse>(store, scope, async () => {
     const now = clock.now();
     const { approver, stored, proposal } = await loadUserSteps(store, user, name);
     assertDecidable({ approvalRequest: stored.value, proposal, planHash: request.planHash, now });
-    const { id, objections = [], takenBy = [] } = stored.value;
+    const { id, objections, takenBy } = stored.value;
     const output = toResponse(stored.value, user);
     const pending = listUnacknowledged(stored.value, user.id);
     if (pending.length === 0 && takenBy.some(({ by }) => by === user.id)) return { output };
@@ -71,7 +72,7 @@ export async function takeSteps(
       output,
       writes: [
         checkUnchanged(approver),
-        updateItem(schemas.approvalRequest, stored, next),
+        updateItem(schemas.userStepRequest, stored, next),
         ...announceOverride(stored, user, `will run "${proposal.plan.title}"`, now),
       ],
       log: [
@@ -99,11 +100,9 @@ export async function reportSteps(
   { user, name, request }: Submission<ReportRequest>,
 ): Promise<DecisionResponse> {
   const { store, clock, secrets } = ports;
-  const { tenant, incident, userSteps } = (await getApprovalRequest(store, user.tenant, name)).value;
-  await renewObjections(ports, { tenant, incident }, user, name);
+  const scope = await renewObjections(ports, user, name);
   const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
-  const results = readResults(request, userSteps?.positions ?? []);
-  return commit<DecisionResponse>(store, { tenant, incident }, async () => {
+  return commit<DecisionResponse>(store, scope, async () => {
     const now = clock.now();
     const { approver, stored, proposal } = await loadUserSteps(store, user, name);
     const { id, status, planHash, report: earlier } = stored.value;
@@ -118,16 +117,17 @@ export async function reportSteps(
     }
     assertDecidable({ approvalRequest: stored.value, proposal, planHash: request.planHash, now });
 
+    const results = readResults(request, stored.value.userSteps.positions);
     const report: UserReport = { by: user.id, at: now, ...results };
-    const next: ApprovalRequest = { ...stored.value, status: 'done', report };
+    const next: UserStepRequest = { ...stored.value, status: 'done', report };
     const link = request.link === undefined ? undefined : parseApprovalLink(request.link, signingKeys, now);
     return {
       output: toResponse(next, user),
       writes: [
         checkUnchanged(approver),
-        updateItem(schemas.approvalRequest, stored, next),
+        updateItem(schemas.userStepRequest, stored, next),
         ...announceOverride(stored, user, `has run "${proposal.plan.title}"`, now),
-        ...(await markAsRunning(store, next)),
+        ...(isSuggestion(next) ? [await markAsRunning(store, next)] : []),
         await queueCallback(store, next, now),
         ...(await queueFollowUpEmails(store, next, now, 'ended')),
         ...(link ? [await useLink(store, link, stored.value, user, now)] : []),
@@ -175,22 +175,21 @@ const cleanOutput = (output: string | undefined, maxLength: number): string | un
 /**
  * Stores the present objections, because the workflow's last look can be minutes old. This is a transaction of its own,
  * so that a user whose answer is refused for a new objection finds it on the request.
+ *
+ * @returns The incident of the request.
  */
-function renewObjections(
-  ports: Pick<Ports, 'store' | 'clock' | 'settings'>,
-  scope: { tenant: string; incident: string },
-  user: Principal,
-  name: string,
-) {
+async function renewObjections(ports: Pick<Ports, 'store' | 'clock' | 'settings'>, user: Principal, name: string) {
   const { store, clock } = ports;
-  return commit(store, scope, async () => {
+  const { tenant, incident } = (await getApprovalRequest(store, user.tenant, name)).value;
+  await commit(store, { tenant, incident }, async () => {
     const { stored } = await loadUserSteps(store, user, name);
     if (!isOpen(stored.value)) return { output: null };
     const context = await loadRemediationContext(store, stored.value);
     const objections = await findObjections(ports, context, stored.value, clock.now());
     if (isJsonEqual(objections, stored.value.objections)) return { output: null };
-    return { output: null, writes: [updateItem(schemas.approvalRequest, stored, { ...stored.value, objections })] };
+    return { output: null, writes: [updateItem(schemas.userStepRequest, stored, { ...stored.value, objections })] };
   });
+  return { tenant, incident };
 }
 
 /** @throws MendgateError `Forbidden` if the user may not act on the plan, or `Conflict` if no step is theirs to run. */
@@ -198,14 +197,15 @@ async function loadUserSteps(store: Store, user: Principal, name: string) {
   const approver = await requireApprover(store, user);
   const stored = await getApprovalRequest(store, user.tenant, name);
   await assertCoversPlan(store, approver.value, stored.value);
-  if (stored.value.userSteps === undefined)
+  const { value } = stored;
+  if (value.kind !== 'user_steps')
     throw new MendgateError('Conflict', 'this request has no step for a user to run', 'Approve it or reject it.');
-  return { approver, stored, proposal: (await requireProposal(store, stored.value)).value };
+  return { approver, stored: { ...stored, value }, proposal: (await requireProposal(store, value)).value };
 }
 
 /** Tells the other approvers of the objections that a user goes against, unless they have been told. */
 function announceOverride(
-  { value, rev }: Stored<ApprovalRequest>,
+  { value, rev }: Stored<UserStepRequest>,
   user: Principal,
   deed: string,
   at: Instant,
@@ -218,16 +218,15 @@ function announceOverride(
 }
 
 /** A plan that a user has run must not be withdrawn or replaced before the workflow has recorded that. */
-async function markAsRunning(store: Store, { kind, tenant, incident, remediation: id }: ApprovalRequest) {
-  if (kind !== 'suggestion') return [];
+async function markAsRunning(store: Store, { tenant, incident, remediation: id }: UserStepRequest) {
   const stored = await requireItem(store, schemas.remediation, keys.remediation(tenant, incident, id), 'remediation');
-  return [updateItem(schemas.remediation, stored, { ...stored.value, status: 'running', reason: 'run by a user' })];
+  return updateItem(schemas.remediation, stored, { ...stored.value, status: 'running', reason: 'run by a user' });
 }
 
 async function useLink(
   store: Store,
   link: ReturnType<typeof parseApprovalLink>,
-  approvalRequest: ApprovalRequest,
+  approvalRequest: UserStepRequest,
   user: Principal,
   now: Instant,
 ): Promise<Write> {
@@ -236,10 +235,8 @@ async function useLink(
   return buildNotificationUpdate(approvalRequest, user.id, notification, { usedAt: now });
 }
 
-const toResponse = (request: ApprovalRequest, user: Principal): DecisionResponse => ({
-  approvalRequest: formatApprovalName(request),
-  status: request.status,
-  approvals: request.approvals.length,
-  requiredApprovals: request.requiredApprovals,
-  by: user.id,
-});
+function toResponse(request: UserStepRequest, user: Principal): DecisionResponse {
+  const { status, approvals, requiredApprovals } = toBallot(request);
+  const approvalRequest = formatApprovalName(request);
+  return { approvalRequest, status, approvals: approvals.length, requiredApprovals, by: user.id };
+}

@@ -1,16 +1,15 @@
-import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
 import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { UserStepRequest } from '../../contracts/user-steps/request.ts';
 import { loadRoster } from '../approvals/quorum.ts';
+import type { RemediationContext } from '../incidents/remediation.ts';
 import { decideAgain } from '../learning/track-record.ts';
-import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { getProposalFacts, type PolicyFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
-import type { RemediationContext } from './remediation.ts';
+import { isSuggestion } from './request.ts';
 
 const killSwitchObjection = 'The kill switch is on.';
 
@@ -19,22 +18,19 @@ type ObjectionPorts = Pick<Ports, 'store' | 'settings'>;
 /**
  * Lists, as sentences, what would now keep Mendgate from running the steps of a request on one user's word. Mendgate
  * cannot stop a user, so they acknowledge these instead. Nothing stands between a user and an undo.
- *
- * @returns Undefined if there are none.
  */
 export async function findObjections(
   ports: ObjectionPorts,
   context: RemediationContext,
-  { kind, userSteps }: Pick<ApprovalRequest, 'kind' | 'userSteps'>,
+  request: UserStepRequest,
   now: Instant,
-): Promise<string[] | undefined> {
-  if (userSteps?.direction !== 'forward') return undefined;
+): Promise<string[]> {
+  if (request.userSteps.direction === 'rollback') return [];
   const [proposal, facts] = [context.proposal.value, getProposalFacts(context)];
-  const objections = [
-    ...(await (kind === 'suggestion' ? listPlanObjections : listFreezes)(ports, proposal, facts, now)),
+  return [
+    ...(await (isSuggestion(request) ? listPlanObjections : listFreezes)(ports, proposal, facts, now)),
     ...((await isKillSwitchOn(ports.store, proposal.tenant)) ? [killSwitchObjection] : []),
   ];
-  return objections.length > 0 ? objections : undefined;
 }
 
 async function listPlanObjections(ports: ObjectionPorts, proposal: Proposal, facts: PolicyFacts, now: Instant) {
@@ -51,21 +47,4 @@ async function listPlanObjections(ports: ObjectionPorts, proposal: Proposal, fac
 async function listFreezes({ settings }: ObjectionPorts, { tenant }: Proposal, facts: PolicyFacts, now: Instant) {
   const freeze = findBlockingFreeze((await settings.read(tenant, 'policy')).value, facts, now);
   return freeze === undefined ? [] : [toSentence(freeze)];
-}
-
-/**
- * Removes from a response the commands that its reader must first acknowledge objections to. A command is in its step,
- * and also in the parameters of its plan and its finding.
- *
- * @param requests - The requests in the response, as its reader sees them.
- */
-export function omitObjectedCommands<T>(response: T, requests: readonly Pick<ApprovalDetails, 'plan' | 'steps'>[]): T {
-  const commands = requests
-    .flatMap(({ plan, steps }) =>
-      steps.map(({ number, withheld }) => withheld === 'objections' && plan.steps[number - 1]),
-    )
-    .flatMap((step) => (step && step.type === 'command' ? [step.command ?? [], step.undo ?? []].flat() : []));
-  const visit: ChildMapper = (value, name) =>
-    name !== '' && commands.some((command) => isJsonEqual(command, value)) ? omitField : mapChildren(value, visit);
-  return commands.length === 0 ? response : (visit(response, '') as T);
 }

@@ -1,87 +1,14 @@
-// Follows the steps that a user runs. Mendgate only looks at their targets, and records what it sees or is told.
+// Decides what became of the steps that a user was asked to run, from what Mendgate sees and is told.
 
-import { toMendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { isReadPlan } from '../../contracts/remediation/step.ts';
-import { isReportedAsDone, type UserReport, type UserSteps } from '../../contracts/remediation/user-steps.ts';
-import type { ObserveContext, StepResult, StepState } from './executors/executor.ts';
-import { isSameObject } from './executors/kubernetes/client.ts';
-import { getExecutor } from './executors/registry.ts';
+import type { UserSteps } from '../../contracts/remediation/step.ts';
+import { isReportedAsDone, type UserReport } from '../../contracts/user-steps/report.ts';
+import type { StepResult, StepState } from '../execution/executors/executor.ts';
+import { listRequestedSteps } from './observe.ts';
 
-const minWatchSeconds = 5;
-const looksPerBaseline = 12;
 /** A GitOps controller applies a commit only at its next sync. Any other change shows at once. */
 const arrivalSeconds = { git: 3600, direct: 60 };
-/** How long a user has to say "I ran it" after the alerts have resolved, if Mendgate cannot see what they ran. */
-const reportSeconds = 900;
-
-/**
- * Returns the seconds until Mendgate looks at the targets again: one second for each minute since the remediation was
- * opened. That keeps all its waits together within the Step Functions limit of 25,000 history events.
- */
-export const getWatchDelay = (since: Instant, now: Instant): number =>
-  Math.max(minWatchSeconds, Math.ceil(secondsBetween(since, now) / 60));
-
-/** Whether to measure the baseline of a suggestion again. Measuring costs more than a look, so it is done less often. */
-export const isBaselineOld = (measuredAt: Instant, openedAt: Instant, now: Instant): boolean =>
-  secondsBetween(measuredAt, now) >= looksPerBaseline * getWatchDelay(openedAt, now);
-
-/**
- * Returns for how many seconds a suggestion stays open after its alerts have resolved. A user's fix may be what resolved
- * them, and closing the incident before Mendgate knows of it would leave the fix without a verdict.
- */
-export function getSecondsToNotice({ steps }: Plan, { openedAt }: Remediation, now: Instant): number {
-  if (isReadPlan({ steps })) return 0;
-  const isVisible = steps.every((step) => getExecutor(step).observe !== undefined);
-  return isVisible ? 2 * getWatchDelay(openedAt, now) : reportSeconds;
-}
-
-/**
- * Returns the time from which the steps count as run, so that what failed while they waited does not count against them.
- * A change that Mendgate can see was made after its previous look. Any other counts from its report.
- */
-export function estimateStart(
-  states: readonly StepState[],
-  { openedAt }: Remediation,
-  report: UserReport | undefined,
-  now: Instant,
-): Instant {
-  const isSeen = states.some(({ is }) => is === 'applied');
-  return isSeen ? addSeconds(now, -2 * getWatchDelay(openedAt, now)) : (report?.at ?? now);
-}
-
-/** Lists the steps that a request asks for, in the order in which a user runs them. */
-const listRequestedSteps = ({ steps }: Plan, { positions }: UserSteps): PlanStep[] =>
-  positions.flatMap((position) => steps[position] ?? []);
-
-/** Reads the state of each requested step. A read that fails is a state too, so this does not throw. */
-export async function observeSteps(userSteps: UserSteps, context: Omit<ObserveContext, 'index' | 'direction'>) {
-  const { direction, positions } = userSteps;
-  const steps = listRequestedSteps(context.proposal.plan, userSteps);
-  const states: StepState[] = [];
-  for (const [order, step] of steps.entries()) {
-    const state = await observeStep(step, { ...context, direction, index: positions[order] ?? 0 });
-    // A step expects its target as the earlier steps leave it.
-    const awaitsEarlier = states.some(
-      ({ is }, at) => is !== 'applied' && isSameObject(steps[at]?.ref ?? step.ref, step.ref),
-    );
-    states.push(state.is === 'stale' && awaitsEarlier ? { is: 'waiting' } : state);
-  }
-  return states;
-}
-
-async function observeStep(step: PlanStep, context: ObserveContext): Promise<StepState> {
-  try {
-    return (await getExecutor(step).observe?.(step, context)) ?? { is: 'unknown' };
-  } catch (error) {
-    const { code } = toMendgateError(error);
-    if (code === 'Internal') throw error;
-    return { is: code === 'Forbidden' ? 'unknown' : 'unreadable' };
-  }
-}
 
 /** What is known about the steps that a request asks for. */
 interface Sighting {

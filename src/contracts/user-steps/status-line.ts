@@ -1,6 +1,6 @@
 // A command that a user is asked to run ends by printing its exit status, so that pasted output says whether it failed.
 
-import type { StepReport } from '../remediation/user-steps.ts';
+import type { StepReport } from './report.ts';
 
 /** The line can follow output that does not end in a line break. The echoed command has `$s` and does not match. */
 const statusLine = /\[mendgate: step (\d{1,4}) exit status (\d{1,3})\]/g;
