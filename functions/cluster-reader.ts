@@ -10,7 +10,6 @@ import { proveEdit } from '../src/core/steps/prove-edit.ts';
 import { recordReportedFix } from '../src/core/steps/record-reported-fix.ts';
 import { replan } from '../src/core/steps/replan.ts';
 import { revalidatePreconditions } from '../src/core/steps/revalidate-preconditions.ts';
-import { verifyUnreportedFix } from '../src/core/steps/verify-unreported-fix.ts';
 import { watchUserSteps } from '../src/core/steps/watch-user-steps.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
@@ -41,7 +40,6 @@ const handleEvent = createStepHandler(
     replan,
     proveEdit,
     recordReportedFix,
-    verifyUnreportedFix,
     revalidatePreconditions,
     watchUserSteps,
   ],

@@ -1,4 +1,3 @@
-import { recheckRecovery } from '../src/core/steps/recheck-recovery.ts';
 import { verifyRecovery } from '../src/core/steps/verify-recovery.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
@@ -10,7 +9,7 @@ import { prober } from '../src/runtime/aws/ports/probes.ts';
 import { clock } from '../src/runtime/aws/ports/system.ts';
 
 /** Checks whether an executed plan fixed the problem. */
-export const handler = createStepHandler([verifyRecovery, recheckRecovery], {
+export const handler = createStepHandler([verifyRecovery], {
   clock,
   store,
   settings,

@@ -4,7 +4,6 @@ import { closeRemediation } from '../src/core/steps/close-remediation.ts';
 import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
 import { escalateIncident } from '../src/core/steps/escalate-incident.ts';
 import { learn } from '../src/core/steps/learn.ts';
-import { learnLateFailure } from '../src/core/steps/learn-late-failure.ts';
 import { observeOutcome } from '../src/core/steps/observe-outcome.ts';
 import { readDecision } from '../src/core/steps/read-decision.ts';
 import { runSelfTest } from '../src/core/steps/run-self-test.ts';
@@ -29,7 +28,6 @@ export const handler = createStepHandler(
     readDecision,
     observeOutcome,
     learn,
-    learnLateFailure,
     closeRemediation,
     runSelfTest,
   ],

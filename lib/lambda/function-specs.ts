@@ -203,7 +203,6 @@ const specs = {
       'read-decision',
       'observe-outcome',
       'learn',
-      'learn-late-failure',
       'close-remediation',
       'run-self-test',
     ],
@@ -232,7 +231,6 @@ const specs = {
       'replan',
       'prove-edit',
       'record-reported-fix',
-      'verify-unreported-fix',
       'revalidate-preconditions',
       'watch-user-steps',
     ],
@@ -254,7 +252,7 @@ const specs = {
   },
   // Connection credentials may allow writes, so they are kept from every function that reads evidence.
   verifier: {
-    steps: ['verify-recovery', 'recheck-recovery'],
+    steps: ['verify-recovery'],
     timeoutSeconds: 290,
     writes: ['incidents', 'scanUsage', 'sentRequests'],
     appends: ['suspensions'],

@@ -81,7 +81,7 @@ export const RecoverySettings = z.strictObject({
   deadlineSeconds: z.number().min(1).max(86400),
   /** How long to wait for the alerts to resolve once the target is stable (default 900). 0 goes by evidence alone. */
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
-  /** How long to watch a Kubernetes object for a recurrence that no alert reports (default 1800). */
+  /** How long to watch a fix for a relapse after its verdict (default 1800). */
   watchSeconds: z.int().min(0).max(86400).optional(),
   /** Whether Mendgate sends [its own requests](../guides/service-probes.md#verify-a-fix-with-requests) to verify a fix (default true). */
   sendRequests: z.boolean().optional(),
@@ -93,6 +93,8 @@ nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');
 
 /** Covers a five-minute rule window and two Alertmanager group intervals. */
 export const defaultAlertResolveSeconds = 900;
+/** A fault that returns usually does so within this time. */
+export const defaultWatchSeconds = 1800;
 
 export const DiagnosisSettings = z.strictObject({
   /** Annotations with these key prefixes are removed before objects are analyzed or stored. */

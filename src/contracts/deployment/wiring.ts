@@ -227,8 +227,6 @@ export const stepWiring = {
   'watch-user-steps': [...verifierPorts, 'docker'],
   'execute-plan': [...executorPorts, 'approvalKey', 'clock'],
   'verify-recovery': verifierPorts,
-  'learn-late-failure': ['store', 'settings'],
-  'recheck-recovery': verifierPorts,
   'roll-back': [...executorPorts, 'approvalKey'],
   'run-final-steps': executorPorts,
   replan: [
@@ -251,7 +249,6 @@ export const stepWiring = {
   reflect: ['clock', 'store', 'objects', 'settings', 'llm'],
   learn: ['store', 'settings'],
   'record-reported-fix': [...verifierPorts, 'objects', 'timer'],
-  'verify-unreported-fix': [...verifierPorts, 'objects', 'timer'],
   'close-remediation': ['store', 'settings'],
   'run-self-test': ['store', 'encryptor'],
   'deliver-outbox': outboxPorts,

@@ -86,6 +86,10 @@ export type PlanSource = z.infer<typeof PlanSource>;
 export const awaitsOtherFault = ({ outcome, recovery }: Pick<Remediation, 'outcome' | 'recovery'>): boolean =>
   outcome === 'kept' && recovery !== undefined;
 
+/** Whether the symptoms of a fix had ended, and a relapse or a user has since overturned that verdict. */
+export const hasLostRecovery = ({ outcome, recovery }: Pick<Remediation, 'outcome' | 'recovery'>): boolean =>
+  (outcome === 'recurred' || outcome === 'unverified') && recovery !== undefined;
+
 /** Tracks one fix across attempts. */
 export const Remediation = z.strictObject({
   id: z.string(),
@@ -98,7 +102,7 @@ export const Remediation = z.strictObject({
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),
   outcome: RemediationOutcome,
-  /** Set with `recovered` and `looks_healthy`, and with `kept` if only another fault keeps the incident from recovering. */
+  /** Set with `recovered` and `looks_healthy`, and with `kept` if only another fault keeps the incident from recovering. It stays if the verdict is overturned. */
   recovery: Recovery.optional(),
   /** The later remediation that ended the incident together with this one. */
   completedBy: z.string().optional(),
@@ -114,6 +118,8 @@ export const Remediation = z.strictObject({
   quietSince: Instant.optional(),
   /** The incident's `alertRevision` at the last verdict of a verification. That verdict covers no later alert. */
   verifiedRevision: z.int().optional(),
+  /** The workflow execution that has taken over. The first one is named after the remediation. */
+  execution: z.string().optional(),
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;

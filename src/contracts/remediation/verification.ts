@@ -94,6 +94,8 @@ export const RecoveryEvidence = z.strictObject({
   hasBacklog: z.literal(true).optional(),
   /** Set if the incident has another unfinished fix. A `blocked` one waits for this plan's locks. */
   otherFix: z.enum(['pending', 'blocked']).optional(),
+  /** The time of the verdict, if the measurements go on after it. */
+  watchedFrom: z.number().optional(),
 });
 export type RecoveryEvidence = z.infer<typeof RecoveryEvidence>;
 
@@ -107,6 +109,9 @@ export const Assessment = z.strictObject({
    * - A fix is `still_failing` because of the `rollout` if that has not ended by its deadline.
    * - A fix that `looks_healthy` is `confirming` while it can still become `recovered`.
    * - With `other_fault`, the fix has done its part, and another fault goes on.
+   * - A fix is `still_failing` after a `relapse` if it had recovered or looked healthy, and has lost that verdict.
+   * - A fix keeps its verdict if a later change has `reintroduced` the fault.
+   * - A fix is `unverified` if a user, or a recovery after "Still failing", has `overturned` its verdict.
    */
   reason: z
     .enum([
@@ -119,6 +124,9 @@ export const Assessment = z.strictObject({
       'unmeasured',
       'confirming',
       'other_fault',
+      'relapse',
+      'reintroduced',
+      'overturned',
     ])
     .optional(),
   message: z.string(),
@@ -135,6 +143,8 @@ export type WatchedWorkload = z.infer<typeof WatchedWorkload>;
 export const Verification = z.strictObject({
   ...RecoveryEvidence.shape,
   ...Assessment.shape,
+  /** It is `verifying` until its first verdict, and `watching` for as long as it is measured after that. */
+  phase: z.enum(['verifying', 'watching', 'ended']),
   /** Set if it measures a rollback or an undo. */
   isRollback: z.literal(true).optional(),
   /** The Kubernetes objects just before execution, in their reader's own format. */
@@ -181,6 +191,10 @@ export const maxVerificationViews = 10;
 export const isStillMeasured = ({ verdict, reason }: Assessment): boolean =>
   verdict === 'pending' || reason === 'confirming';
 
+/** Whether a watch tests a verdict that stands. Any other watch still waits for one, until `recheckUntil`. */
+export const isVerdictWatched = ({ phase, recheckUntil }: Verification): boolean =>
+  phase === 'watching' && recheckUntil === undefined;
+
 /** Whether the measurements show that the symptoms go on after a fix, or are worse. */
 export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'still_failing';
 
@@ -203,10 +217,10 @@ export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict
  * shares the credit if a later fix ends the incident.
  */
 export function mayHaveHelped(
-  verification: Pick<Verification, 'verdict' | 'indicators' | 'rollout' | 'otherFix'>,
+  verification: Pick<Verification, 'verdict' | 'reason' | 'indicators' | 'rollout' | 'otherFix'>,
 ): boolean {
-  const { verdict, indicators, rollout, otherFix } = verification;
-  if (verdict !== 'still_failing') return false;
+  const { verdict, reason, indicators, rollout, otherFix } = verification;
+  if (verdict !== 'still_failing' || reason === 'relapse') return false;
   const hasOtherFault = indicators.some(
     ({ relation, measurements }) => relation === 'other_fault' && measurements.at(-1)?.is === 'bad',
   );
@@ -214,12 +228,16 @@ export function mayHaveHelped(
   return mayBeMasked(verification) || hasOtherFault || otherFix !== undefined || !hasTakenEffect;
 }
 
-/** Whether a fix is still failing and nothing speaks for it. One that restored a state that had worked is not useless. */
+/** Whether a fix is still failing and nothing speaks for it. One that had worked, or restored such a state, is not useless. */
 export const isUseless = (
   { isRestore }: { isRestore?: true | undefined },
   verification: Verification | undefined,
 ): boolean =>
-  verification?.verdict === 'still_failing' && !verification.isRollback && !isRestore && !mayHaveHelped(verification);
+  verification?.verdict === 'still_failing' &&
+  verification.reason !== 'relapse' &&
+  !verification.isRollback &&
+  !isRestore &&
+  !mayHaveHelped(verification);
 
 /** A pod that crashes now and then is healthy in between, so the latest measurement alone does not tell. */
 function hasStayedGood(measurements: readonly Measurement[]): boolean {

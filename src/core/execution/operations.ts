@@ -27,12 +27,16 @@ import { guardWrites } from './write-guard.ts';
 
 const maxMessageLength = 2000;
 const minPollSeconds = 2;
-/** Keeps 14 days of polling within the Step Functions limit of 25,000 history events. */
 const maxPollSeconds = 900;
+/** After this time, the delay grows again. That keeps a year of polling within a Step Functions history of 25,000 events. */
+const longWait = { seconds: 14 * 86_400, share: 0.01 };
 
 /** Returns the seconds until the next poll: a tenth of the time waited so far, within bounds. */
-export const getPollDelay = (since: Instant, now: Instant): number =>
-  Math.min(maxPollSeconds, Math.max(minPollSeconds, Math.ceil(secondsBetween(since, now) / 10)));
+export function getPollDelay(since: Instant, now: Instant): number {
+  const seconds = secondsBetween(since, now);
+  const limit = Math.max(maxPollSeconds, (seconds - longWait.seconds) * longWait.share);
+  return Math.ceil(Math.min(limit, Math.max(minPollSeconds, seconds / 10)));
+}
 
 /** Whether an operation reached its desired state. */
 export const hasSucceeded = (record: OperationRecord | undefined): boolean =>

@@ -66,7 +66,8 @@ async function isAbandoned(
   if (rows.some(({ value }) => value.kind === 'start')) return false;
   if ((await workflows.status('investigation', investigation?.execution ?? incident)) === 'running') return false;
   for (const { value } of await loadItems(store, schemas.remediation, pk, prefixes.remediation))
-    if (value.status !== 'ended' && (await workflows.status('remediation', value.id)) === 'running') return false;
+    if (value.status !== 'ended' && (await workflows.status('remediation', value.execution ?? value.id)) === 'running')
+      return false;
   return true;
 }
 

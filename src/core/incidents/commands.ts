@@ -25,6 +25,7 @@ import {
   type Transition,
   withChanges,
 } from './transitions.ts';
+import { overturnRecovery } from './verification/reopen.ts';
 
 const cleanText = (text: string): string => redactText(sanitizeText(text));
 
@@ -117,7 +118,10 @@ async function reopen(store: Store, stored: Stored<Incident>, origin: Origin): P
   const reason = `reopened by ${origin.actor.id}`;
   return combine(
     {
-      writes: await updateEscalationMarker(store, stored.value, 'escalated', origin.at),
+      writes: [
+        ...(await updateEscalationMarker(store, stored.value, 'escalated', origin.at)),
+        ...(await overturnRecovery(store, stored.value, origin)),
+      ],
       log: [buildEntry(origin, 'incident_reopened', stored.value.id, { reason })],
     },
     buildEscalation(withChanges(stored, { acknowledged: undefined }), { reason }, origin),

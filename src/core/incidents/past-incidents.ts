@@ -5,7 +5,7 @@ import { getFixNote } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getPlanLabel, getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { isHealthyAgain, listAuthors } from '../../contracts/remediation/remediation.ts';
+import { hasLostRecovery, isHealthyAgain, listAuthors } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
@@ -13,17 +13,16 @@ import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
-import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
+import { queueFollowUp } from '../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
-import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
+import { deleteItem, schemas } from '../platform/store/schemas.ts';
 import { loadIncidentDetails } from './details.ts';
 
 /** Builds the outbox row that indexes or summarizes an incident. Write it in the transaction that ends the incident. */
 export function buildFollowUpRow(kind: 'index' | 'summarize', ended: Incident, at: string): Write {
   const { tenant, id: incident, investigation } = ended;
-  const id = deriveId(incident, kind, investigation?.number ?? 1, at);
-  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), { id, tenant, incident, at, kind });
+  return queueFollowUp(kind, { tenant, incident, at }, investigation?.number ?? 1);
 }
 
 /** Returns the path of an incident's document in the knowledge base. */
@@ -37,14 +36,24 @@ export async function indexIncident(
   const { store } = ports;
   const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
   const details = await loadIncidentDetails(store, stored.value);
-  // Later investigations cite these documents, so an author's text is added only once it was approved and verified.
-  const isTrusted =
-    isHealthyAgain(stored.value.status) || details.proposals.every((proposal) => listAuthors(proposal).length === 0);
-  if (isTrusted && stored.value.erasedAt === undefined) await enqueueDocument(ports, tenant, toDocument(details));
+  const trusted = selectTrusted(details);
+  if (trusted && stored.value.erasedAt === undefined) await enqueueDocument(ports, tenant, toDocument(trusted));
   await commit(store, { tenant, incident }, async () => {
     const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
     return { output: null, writes: row ? [deleteItem(row)] : [] };
   });
+}
+
+/**
+ * Later investigations cite these documents, so an author's text is added only once it was approved and verified. A
+ * document with a verdict that has been overturned must be replaced, and then leaves out the text that is not trusted.
+ */
+function selectTrusted(details: IncidentDetails): IncidentDetails | undefined {
+  const authored = details.proposals.filter((proposal) => listAuthors(proposal).length > 0).map(({ id }) => id);
+  if (isHealthyAgain(details.incident.status) || authored.length === 0) return details;
+  if (!details.remediations.some(hasLostRecovery)) return undefined;
+  const remediations = details.remediations.filter((item) => item.recovery || !authored.includes(item.proposal));
+  return { ...details, remediations };
 }
 
 const maxDiffLength = 1000;
@@ -79,7 +88,10 @@ function toDocument({ incident, remediations, proposals, decisions, operations }
       ...plan.evidence.slice(0, 3).map((line) => `Evidence: ${formatCitedLine(line)}`),
     ].join('\n');
   });
-  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${incidentLabels[getStatusName(incident)].name}`;
+  // An incident keeps its status if its problem returns in another one.
+  const lost = remediations.find((item) => hasLostRecovery(item) && incident.remediations.includes(item.id));
+  const result = lost ? getPlanLabel(lost) : incidentLabels[getStatusName(incident)];
+  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${result.name}`;
   return {
     path: getDocumentPath(id),
     title: normalizeLine(redactText(title), 300),
@@ -88,7 +100,7 @@ function toDocument({ incident, remediations, proposals, decisions, operations }
     ...(incident.project !== undefined && { project: incident.project }),
     metadata: {
       incident: id,
-      status,
+      status: lost?.outcome ?? status,
       ...(cluster && { cluster }),
       ...(namespace && { namespace }),
       ...(workload && { workload }),

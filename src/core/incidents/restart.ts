@@ -43,7 +43,7 @@ export function buildRestartRow(incident: Incident, open: readonly Remediation[]
     at,
     executions: [
       { machine: 'investigation', name: investigation?.execution ?? id },
-      ...open.map(({ id: name }) => ({ machine: 'remediation' as const, name })),
+      ...open.map((item) => ({ machine: 'remediation' as const, name: item.execution ?? item.id })),
     ],
     // An investigation would not repeat what a user has asked for, or keep the band that they selected.
     needsUser: bandOverride !== undefined || open.some(({ source }) => !['finding', 'runbook'].includes(source.type)),

@@ -1,7 +1,12 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentStatus } from '../../contracts/incidents/lifecycle.ts';
-import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
+import {
+  awaitsOtherFault,
+  hasLostRecovery,
+  isHealthyAgain,
+  type Remediation,
+} from '../../contracts/remediation/remediation.ts';
 
 /**
  * Derives an incident's final status from its remediations. If all have ended their symptoms, it is `recovered` if one
@@ -41,7 +46,7 @@ export function deriveFinalStatus(
 
 /** Whether any of an incident's current remediations has ended its symptom and left the cause in place. */
 export const hasMitigation = (remediations: readonly Remediation[]): boolean =>
-  remediations.some(({ outcome, recovery }) => recovery === 'mitigated' && outcome !== 'recurred');
+  remediations.some(({ outcome, recovery }) => recovery === 'mitigated' && !hasLostRecovery({ outcome, recovery }));
 
 const joinReasons = (remediations: readonly Remediation[]): string =>
   [...new Set(remediations.map(({ reason }) => reason))].join('; ');

@@ -1,4 +1,5 @@
 import type { Suspect } from '../../contracts/changes/suspect.ts';
+import { toSentence } from '../../contracts/common/text.ts';
 import { compareByTime, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -8,9 +9,10 @@ import type { Strategy } from '../../contracts/learning/strategy.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Ports } from '../platform/ports/ports.ts';
-import type { Store } from '../platform/ports/storage.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
+import { queueFollowUp } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { wasUndone } from './fixes.ts';
@@ -112,17 +114,31 @@ async function buildRecurrence(
   const place = incident === episode.incident ? '' : ` in incident ${incident}`;
   const delay = formatDuration(secondsBetween(episode.at, at));
   const message = `the problem returned${place} within ${delay}, ${wasFixUndone ? 'after the fix was undone' : 'with the fix in place'}`;
-  const remediation =
-    episode.remediation === undefined || wasFixUndone
-      ? undefined
-      : await loadItem(
-          store,
-          schemas.remediation,
-          keys.remediation(episode.tenant, episode.incident, episode.remediation),
-        );
-  if (remediation)
-    writes.push(
-      updateItem(schemas.remediation, remediation, { ...remediation.value, outcome: 'recurred', reason: message }),
-    );
+  if (!wasFixUndone) writes.push(...(await withdrawVerdict(store, episode, message, at)));
   return { writes, log: [buildSystemEntry(step, at, 'problem_recurred', episode.id, { message }), ...log] };
+}
+
+/** Builds the writes that take a recovery from its remediation, its verification and the incident's document. */
+async function withdrawVerdict(store: Store, episode: Episode, reason: string, at: Instant): Promise<Write[]> {
+  const { tenant, incident, id } = episode;
+  if (episode.remediation === undefined) return [];
+  const remediation = await loadItem(
+    store,
+    schemas.remediation,
+    keys.remediation(tenant, incident, episode.remediation),
+  );
+  const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, id));
+  if (remediation === undefined) return [];
+  const relapse = {
+    verdict: 'still_failing',
+    reason: 'relapse',
+    phase: 'ended',
+    recheckUntil: undefined,
+    message: toSentence(reason),
+  } as const;
+  return [
+    updateItem(schemas.remediation, remediation, { ...remediation.value, outcome: 'recurred', reason }),
+    ...(verification ? [updateItem(schemas.verification, verification, { ...verification.value, ...relapse })] : []),
+    queueFollowUp('index', { tenant, incident, at }, id),
+  ];
 }

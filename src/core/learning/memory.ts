@@ -43,7 +43,7 @@ export interface EpisodeWrites {
 
 /**
  * Builds the transaction that stores an episode and counts it in strategies and totals. An episode is counted once:
- * after that, only a late result after an unknown one and its first recurrence change anything. A replayed episode is only
+ * after that, only another outcome and its first recurrence change anything. A replayed episode is only
  * stored, because a recording says nothing about how often a fix works.
  */
 export async function buildEpisodeWrites(
@@ -57,7 +57,7 @@ export async function buildEpisodeWrites(
   const previous = stored?.value.learned ? stored.value : undefined;
   const result: EpisodeWrites = { writes: [], autonomyChanges: [] };
   const isLateResult = previous?.outcome === 'unknown' && episode.outcome !== 'unknown';
-  if (previous && !isLateResult && (previous.recurrence || !episode.recurrence)) return result;
+  if (previous?.outcome === episode.outcome && (previous.recurrence || !episode.recurrence)) return result;
   if (episode.isReplayed) {
     const uncounted = { ...episode, learned: { isNewStrategy: false } };
     return { ...result, writes: [upsertItem(schemas.episode, key, stored, uncounted)] };

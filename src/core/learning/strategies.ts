@@ -187,11 +187,12 @@ function updateFixes(fixes: readonly FixRecord[], { episode, counts }: Contribut
   const known = fixes.find(({ hash }) => hash === fix.hash);
   const worked = hasEndedSymptom(episode);
   const wasInsufficient = outcome === 'recurred' || episode.observation.failureMode === 'cause_persisted';
+  const earlier = known?.last?.episode === id ? undefined : known?.last;
   const updated: FixRecord = {
     ...fix,
     counts: addCounts(known?.counts ?? noCounts, counts),
     weights: known?.weights ?? { good: 0, bad: 0, at },
-    last: worked || hasFailed(episode) ? { worked, wasInsufficient, at, incident, episode: id, thread } : known?.last,
+    last: worked || hasFailed(episode) ? { worked, wasInsufficient, at, incident, episode: id, thread } : earlier,
   };
   return [...fixes.filter((item) => item !== known), updated].slice(-maxFixes);
 }
@@ -204,17 +205,16 @@ function updateAutonomy(
 ): Partial<Strategy> {
   const at = episode.recurrence?.at ?? episode.at;
   const isEligible = episode.canEarnAutonomy && isEarned(episode);
+  const wasCounted = countRecoveries(counts) < 0 && isEligible;
+  // An overturned verdict leaves the record.
+  const kept = wasCounted || counts.failures < 0 ? removeLast(earlier, wasCounted) : earlier;
+  const withoutSuggestion = autonomy?.status === 'suggested' && { autonomy: undefined };
   if (counts.failures + counts.rejections + counts.edits > 0) {
     if (autonomy?.status === 'granted' || autonomy?.wasRevoked)
       return { results: [], autonomy: { status: 'revoked', at, reason: describeEpisode(episode) } };
-    const wasCounted = countRecoveries(counts) < 0 && isEligible && earlier.includes(true);
-    const kept = wasCounted ? earlier.toSpliced(earlier.lastIndexOf(true), 1) : earlier;
-    return {
-      results: [...kept, false].slice(-maxResults),
-      ...(autonomy?.status === 'suggested' && { autonomy: undefined }),
-    };
+    return { results: [...kept, false].slice(-maxResults), ...withoutSuggestion };
   }
-  if (countRecoveries(counts) <= 0 || !isEligible) return {};
+  if (countRecoveries(counts) <= 0 || !isEligible) return { results: kept, ...(wasCounted && withoutSuggestion) };
   const results = [...earlier, true].slice(-maxResults);
   if (scope.level === 'cause' || autonomy?.status === 'granted') return { results };
   if (!isProvenReliable(results, suggestAutonomy)) return { results };
@@ -224,6 +224,9 @@ function updateAutonomy(
     autonomy: { status: 'suggested', at, reason, ...(isRevoked({ autonomy }) && { wasRevoked: true }) },
   };
 }
+
+const removeLast = (results: readonly boolean[], result: boolean): boolean[] =>
+  results.filter((_, index) => index !== results.lastIndexOf(result));
 
 /** Summarizes an episode in one line. */
 export const describeEpisode = ({ fix, outcome, decision, incident }: Episode): string =>

@@ -82,13 +82,18 @@ function getReflectionTerms({ reflection }: Episode): Sums {
   return { reflections: 1, quality, ...(cycles.length > 1 && { metaReflections: 1, qualityGain: quality - first }) };
 }
 
-function countCause(causes: DailyTotals['causes'], episode: Episode, isRevision: boolean): DailyTotals['causes'] {
+function countCause(
+  causes: DailyTotals['causes'],
+  episode: Episode,
+  previous: Episode | undefined,
+): DailyTotals['causes'] {
   const known = causes.find(({ cause }) => cause === episode.cause);
   if (known === undefined && causes.length >= maxCausesPerDay) return causes;
   const counted = {
     cause: episode.cause,
-    episodes: (known?.episodes ?? 0) + Number(!isRevision),
-    recurrences: (known?.recurrences ?? 0) + Number(episode.recurrence !== undefined),
+    episodes: (known?.episodes ?? 0) + Number(previous === undefined),
+    recurrences:
+      (known?.recurrences ?? 0) + Number(episode.recurrence !== undefined && previous?.recurrence === undefined),
   };
   return [...causes.filter((item) => item !== known), counted];
 }
@@ -101,6 +106,6 @@ export async function buildTotalsWrites(store: Store, episode: Episode, previous
   const sums = { ...stored?.value.sums };
   addSums(sums, getTerms(episode));
   if (previous) addSums(sums, getTerms(previous), -1);
-  const causes = countCause(stored?.value.causes ?? [], episode, previous !== undefined);
+  const causes = countCause(stored?.value.causes ?? [], episode, previous);
   return [upsertItem(schemas.dailyTotals, key, stored, { day, sums, causes })];
 }

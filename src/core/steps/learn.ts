@@ -3,15 +3,16 @@ import { listRemainingChanges } from '../execution/run-steps.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildLearning, loadStrategies } from '../learning/memory.ts';
 import { mergeReflections, reflectByRules } from '../learning/reflect.ts';
+import { reviseEpisodes } from '../learning/revisions.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
-import { loadItem, requireItem } from '../platform/store/read.ts';
+import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /**
- * Adds the reflection to the episode and counts it. Another attempt follows a rejection, a failure that was rolled
- * back, or a restart that did not help.
+ * Adds the reflection to the episode and counts it, or corrects it after a late verdict. Another attempt
+ * follows a rejection, a failure that was rolled back, or a restart that did not help.
  */
 export const learn = defineStep({
   id: 'learn',
@@ -23,18 +24,19 @@ export const learn = defineStep({
     const settings = (await ports.settings.read(tenant, 'learning')).value;
     const { maxAttempts } = (await ports.settings.read(tenant, 'workflow')).value;
     const { remediation, proposal } = await loadRemediationContext(store, input);
-    const { proposal: id, outcome, attempt } = remediation.value;
+    const { proposal: id, status, outcome, attempt } = remediation.value;
+    if (status === 'ended') await reviseEpisodes(ports, input);
     const hasRemainingChanges = (await listRemainingChanges(store, proposal.value)).length > 0;
     const receipt = `${getStepIdempotencyKey('learn', input)}#${id}`;
     return commit<{ verdict: 'retry' | 'done' }>(store, { tenant, incident, receipt }, async () => {
-      const episode = (await requireItem(store, schemas.episode, keys.episode(tenant, incident, id), `episode ${id}`))
-        .value;
+      const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, id)))?.value;
+      if (episode === undefined) return { output: { verdict: 'done' } };
       const hasFailedStep = episode.observation.failureMode === 'step_failed';
       // A plan that stopped halfway and left something behind needs a human.
       const wasRolledBack = outcome === 'rolled_back' && !(hasFailedStep && hasRemainingChanges);
       const hasRestarted = outcome === 'failed' && !hasFailedStep && isRestartPlan(proposal.value.plan);
       const isSpent = episode.outcome === 'failure' && (wasRolledBack || hasRestarted);
-      const canRetry = (isSpent || outcome === 'rejected') && attempt < maxAttempts;
+      const canRetry = (isSpent || outcome === 'rejected') && attempt < maxAttempts && status !== 'ended';
       const output = { verdict: canRetry ? 'retry' : 'done' } as const;
       if (episode.learned) return { output };
       const fromRules = reflectByRules(episode, await loadStrategies(store, episode), settings.reflection);

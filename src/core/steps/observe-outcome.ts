@@ -15,26 +15,26 @@ import { anyRequest, createItem, schemas } from '../platform/store/schemas.ts';
 import { isFromLlm } from '../policy/facts.ts';
 import { defineStep } from './step.ts';
 
-/** Stores the current attempt as an episode. Returns `none` if its plan was withdrawn without a decision. */
+/** Stores the current attempt as an episode. A plan that was withdrawn without a decision has none. */
 export const observeOutcome = defineStep({
   id: 'observe-outcome',
   name: 'Observe outcome',
   input: RemediationInput,
   async run({ store }, input) {
     const { tenant, incident, now } = input;
-    return commit<{ verdict: 'observed' | 'none' }>(store, { tenant, incident }, async () => {
+    return commit(store, { tenant, incident }, async () => {
       const context = await loadRemediationContext(store, input);
       // A submitter must not be able to change the record of Mendgate's own strategies.
-      if (context.proposal.value.submission) return { output: { verdict: 'none' } };
-      if (context.remediation.value.source.type === 'undo') return { output: { verdict: 'none' } };
-      if (isReadPlan(context.proposal.value.plan)) return { output: { verdict: 'none' } };
+      if (context.proposal.value.submission) return { output: null };
+      if (context.remediation.value.source.type === 'undo') return { output: null };
+      if (isReadPlan(context.proposal.value.plan)) return { output: null };
       const key = keys.episode(tenant, incident, context.proposal.value.id);
-      if (await store.get(key)) return { output: { verdict: 'observed' } };
+      if (await store.get(key)) return { output: null };
       const episode = observeAttempt(await loadAttempt(store, context, now));
-      if (episode === undefined) return { output: { verdict: 'none' } };
+      if (episode === undefined) return { output: null };
       const { id, outcome, decision, observation } = episode;
       return {
-        output: { verdict: 'observed' },
+        output: null,
         writes: [createItem(schemas.episode, key, episode)],
         log: [
           buildSystemEntry('observe-outcome', now, 'outcome_observed', id, {

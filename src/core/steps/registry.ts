@@ -12,14 +12,12 @@ import { evaluatePolicyStep } from './evaluate-policy.ts';
 import { executePlan } from './execute-plan.ts';
 import { investigateWithLlm } from './investigate-with-llm.ts';
 import { learn } from './learn.ts';
-import { learnLateFailure } from './learn-late-failure.ts';
 import { observeOutcome } from './observe-outcome.ts';
 import { planAnswer } from './plan-answer.ts';
 import { planRemediation } from './plan-remediation.ts';
 import { planRunbook } from './plan-runbook.ts';
 import { proveEdit } from './prove-edit.ts';
 import { readDecision } from './read-decision.ts';
-import { recheckRecovery } from './recheck-recovery.ts';
 import { recordReportedFix } from './record-reported-fix.ts';
 import { reflect } from './reflect.ts';
 import { replan } from './replan.ts';
@@ -33,7 +31,6 @@ import { suggestEdit } from './suggest-edit.ts';
 import { triageIncident } from './triage-incident.ts';
 import { triageWithLlm } from './triage-with-llm.ts';
 import { verifyRecovery } from './verify-recovery.ts';
-import { verifyUnreportedFix } from './verify-unreported-fix.ts';
 import { waitForApproval } from './wait-for-approval.ts';
 import { watchUserSteps } from './watch-user-steps.ts';
 
@@ -72,9 +69,6 @@ export const workflowSteps = [
   proveEdit,
   learn,
   recordReportedFix,
-  verifyUnreportedFix,
   closeRemediation,
-  recheckRecovery,
-  learnLateFailure,
   runSelfTest,
 ] as const;

@@ -1,190 +1,193 @@
-import type { Instant } from '../../contracts/common/time.ts';
+import * as z from 'zod';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { RecoverySettings } from '../../contracts/config/settings.ts';
 import { describeStopRequest } from '../../contracts/incidents/control.ts';
-import type { Proposal, StopRequest } from '../../contracts/remediation/remediation.ts';
+import { isHealthyAgain, type Remediation, type StopRequest } from '../../contracts/remediation/remediation.ts';
+import { hasFixFailed, isVerdictWatched, type Verification } from '../../contracts/remediation/verification.ts';
+import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import {
-  getRollbackId,
-  hasFixFailed,
-  haveSymptomsEnded,
-  isStillMeasured,
-  type Verification,
-} from '../../contracts/remediation/verification.ts';
-import { invertPlan } from '../execution/inverse.ts';
-import { type Conclusion, concludeVerification, toRecovered } from '../execution/verification/conclude.ts';
-import { createCheckContext } from '../execution/verification/context.ts';
-import { checkRecovery } from '../execution/verification/measure.ts';
-import { describeRollbackResult } from '../execution/verification/rollback.ts';
-import {
-  getCheckInterval,
   getTimeUntilCheck,
-  getWakeInterval,
-  isReadingDue,
-  scheduleRecheck,
+  getWaitSeconds,
+  getWatchSeconds,
+  isRechecked,
+  maxRoundsPerExecution,
 } from '../execution/verification/schedule.ts';
-import { describeOtherOutage } from '../incidents/other-faults.ts';
-import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
-import type { RemediationContext } from '../incidents/remediation.ts';
+import { LlmHandover } from '../incidents/llm-state.ts';
+import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { isExecuting } from '../incidents/status.ts';
+import { findFiringAlert, loadRemediations } from '../incidents/transitions.ts';
+import { type Check, runCheck } from '../incidents/verification/check.ts';
+import { buildCheckRecord } from '../incidents/verification/record.ts';
+import { buildResumption } from '../incidents/verification/resume.ts';
 import {
-  buildConfirmationWrites,
-  buildRemediationUpdate,
-  loadRemediationContext,
-  RemediationInput,
-  requireVerification,
-} from '../incidents/remediation.ts';
-import { findFiringAlert } from '../incidents/transitions.ts';
-import { buildSuspension } from '../learning/suspensions.ts';
-import type { Store, Write } from '../platform/ports/storage.ts';
-import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
-import { keys } from '../platform/store/keys.ts';
-import { loadItem } from '../platform/store/read.ts';
-import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+  isUnreported,
+  loadVerifiedRemediation,
+  toSubject,
+  type VerifiedRemediation,
+} from '../incidents/verification/subject.ts';
+import { shareCredit } from '../learning/shared-credit.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit, readReceipt } from '../platform/store/commit.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { sendDueRequests } from '../probes/own-requests/send.ts';
-import { defineStep, getStepIdempotencyKey } from './step.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
-type Output = { verdict: 'continue' | Conclusion['next']; waitSeconds: number };
+const id = 'verify-recovery';
 
-/** Runs one check of a fix, or of its rollback. The workflow repeats it until there is a verdict. */
+/** `done` ends the execution, because nothing is left to measure or another execution takes over. */
+type Output = { verdict: Conclusion['next'] | 'done'; waitSeconds: number };
+const toOutput = (verdict: Output['verdict'], waitSeconds = 1): Output => ({ verdict, waitSeconds });
+
+type RoundInput = RemediationInput & { receipt: string };
+
+/** What the step reads from the workflow's state. Everything that a verdict depends on is in the store. */
+const State = z.object({
+  llm: LlmHandover.optional(),
+  verification: z.object({ result: z.object({ rounds: z.int().optional() }) }).optional(),
+});
+
+/**
+ * Runs one round of the verification loop, for a fix or for its rollback. The workflow repeats it while the verification
+ * is `verifying`, and again after the remediation has ended, while it is `watching`.
+ */
 export const verifyRecovery = defineStep({
-  id: 'verify-recovery',
+  id,
   name: 'Verify recovery',
-  input: RemediationInput,
-  async run(ports, input) {
+  input: z.strictObject({ ...RemediationInput.shape, state: State.default({}) }),
+  async run(ports, { state: { llm, verification }, ...input }) {
     const { tenant, incident, now } = input;
     const { store } = ports;
-    const initial = await loadRemediationContext(store, input);
-    const isRolledBack = initial.remediation.value.outcome === 'rolled_back';
-    const proposal = isRolledBack ? toRollback(initial.proposal.value) : initial.proposal.value;
-    const subject = isRolledBack ? { ...proposal, id: getRollbackId(proposal.id) } : proposal;
-    const settings = (await ports.settings.read(tenant, 'recovery')).value;
-    const previous = (await requireVerification(store, subject)).value;
-    // Between two checks of the target, the workflow wakes only to send Mendgate's own requests, and to see whether the
-    // alerts have resolved or an approver has asked it to stop.
-    const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (previous.reason !== 'alert' || (await findFiringAlert(store, initial.incident.value)))) {
-      if (proposal.plan.address) await sendDueRequests(ports, tenant, proposal.plan.address, ports.clock.now());
-      return { verdict: 'continue', waitSeconds: Math.min(dueInSeconds, getWakeInterval(previous)) } satisfies Output;
-    }
-    const receipt = `${getStepIdempotencyKey('verify-recovery', input)}#${subject.id}`;
-    const { stopRequest } = proposal;
-    if (stopRequest)
-      return commit(store, { tenant, incident, receipt }, async () =>
-        buildStop(store, input, await requireVerification(store, subject), stopRequest),
-      );
-    // The step's own time stays the same across retries, and measurements must have the time at which they were taken.
-    const checkContext = createCheckContext(ports, proposal, ports.clock.now(), previous.startedAt);
-    const verification = await checkRecovery(checkContext, initial.incident.value, previous, settings, () =>
-      describeOtherOutage(store, initial.incident.value),
-    );
-    const reading = isReadingDue(previous, verification)
-      ? await readTarget(checkContext, initial.incident.value, haveSymptomsEnded(verification))
-      : undefined;
-    if (reading) verification.readAt = now;
-
-    return commit<Output>(store, { tenant, incident, receipt }, async () => {
-      const stored = await requireVerification(store, subject);
-      const context = await loadRemediationContext(store, input);
-      // A request that arrived during the check was accepted, so it overrides the result.
-      const lateRequest = context.proposal.value.stopRequest;
-      if (lateRequest && !isRolledBack) return buildStop(store, input, stored, lateRequest);
-      const readingWrites = await buildReadingWrites(store, context.incident.value, reading);
-      const { verdict, message, checks } = verification;
-      // Only verdicts go to the audit log.
-      const event = verification.isRollback ? 'rollback_verified' : 'verification_completed';
-      const log = [buildSystemEntry('verify-recovery', now, event, proposal.id, { verdict, message, checks })];
-      // The next fix must not wait for a rollback that looks healthy to be confirmed.
-      if (verification.isRollback && verdict !== 'pending') {
-        const updates = await buildRollbackVerdict(store, context, verification, now);
-        const writes = [updateItem(schemas.verification, stored, verification), ...updates, ...readingWrites];
-        return { output: { verdict: 'close', waitSeconds: 1 }, writes, log };
-      }
-      if (isStillMeasured(verification)) {
-        const writes = [
-          updateItem(schemas.verification, stored, verification),
-          ...(await buildRemediationUpdate(store, context, now, isRolledBack ? {} : { reason: message })),
-          ...readingWrites,
-        ];
-        if ((verification.reason === 'alert' || verification.reason === 'confirming') && !proposal.hasReleasedLocks)
-          writes.push(
-            updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, hasReleasedLocks: true }),
-          );
-        const waitSeconds = Math.min(getCheckInterval(proposal.plan, verification), getWakeInterval(verification));
-        return { output: { verdict: 'continue', waitSeconds }, writes };
-      }
-      const conclusion = concludeVerification(proposal.plan, verification);
-      const mayRecover = conclusion.next === 'close' && conclusion.mayRecover;
-      const writes = [
-        updateItem(schemas.verification, stored, mayRecover ? scheduleRecheck(verification, now) : verification),
-      ];
-      if (!haveSymptomsEnded(verification))
-        writes.push(...(await buildSuspension(store, proposal, now, hasFixFailed(verification))));
-      // An alert also resolves when the fix replaces its pod, which must not close an incident that goes on.
-      const isStillFailing = verdict === 'still_failing' && context.incident.value.alerts > 0;
-      const updates =
-        conclusion.next === 'confirm'
-          ? await buildConfirmationWrites(store, context, now, conclusion.confirmation)
-          : await buildRemediationUpdate(
-              store,
-              context,
-              now,
-              { ...conclusion.update, verifiedRevision: initial.incident.value.alertRevision ?? 0 },
-              isStillFailing ? { recurredAt: now } : undefined,
-            );
-      return {
-        output: { verdict: conclusion.next, waitSeconds: 1 },
-        writes: [...writes, ...updates, ...readingWrites],
-        log,
-      };
+    const rounds = (verification?.result.rounds ?? 0) + 1;
+    // The first round of a rollback can start at the same time as the last one of its fix.
+    const receipt = `${getStepIdempotencyKey(id, input)}#${rounds}`;
+    const recorded = await readReceipt<Output>(store, { tenant, incident, receipt });
+    const output = recorded ?? (await runRound(ports, { ...input, receipt }));
+    if (output.verdict !== 'continue' || rounds < maxRoundsPerExecution) return { ...output, rounds };
+    return commit(store, { tenant, incident, receipt: `resumption#${input.execution}` }, async () => {
+      const { remediation } = await loadRemediationContext(store, input);
+      return { output: toOutput('done'), writes: buildResumption(remediation, now, llm && { llm }) };
     });
   },
 });
 
-/** Returns the proposal as the checks of its rollback see it. A request to stop has been carried out by then. */
-const toRollback = (proposal: Proposal): Proposal => ({
-  ...proposal,
-  plan: invertPlan(proposal.plan),
-  stopRequest: undefined,
-});
+async function runRound(ports: StepPorts<typeof id>, input: RoundInput): Promise<Output> {
+  const { tenant, now } = input;
+  const { store } = ports;
+  const records = await loadVerifiedRemediation(store, input);
+  if (records === undefined) return toOutput('done');
+  const { measured, incident } = records;
+  const { status } = records.remediation.value;
+  const verification = records.verification.value;
+  if (status !== 'verifying' && status !== 'ended')
+    throw new MendgateError(
+      'Conflict',
+      `the remediation is ${status}, and cannot be verified`,
+      'Nothing was measured.',
+    );
+  // An execution that takes over after a verdict does what was to follow it.
+  if (status === 'verifying' && verification.phase !== 'verifying')
+    return toOutput(concludeVerification(toSubject(records), { ...verification, phase: 'verifying' }).next);
+  if (verification.phase === 'ended') return toOutput('close');
 
-/** Records whether a rollback or an undo has restored the service. Whatever the verdict, it is never rolled back itself. */
-async function buildRollbackVerdict(
-  store: Store,
-  context: RemediationContext,
-  verification: Verification,
-  now: Instant,
-): Promise<Write[]> {
-  const { tenant, incident, source, outcome, reason, proposal } = context.remediation.value;
-  const isUndo = source.type === 'undo' && outcome !== 'rolled_back';
-  const key = keys.verification(tenant, incident, isUndo ? source.proposal : proposal);
-  const result = describeRollbackResult(verification, (await loadItem(store, schemas.verification, key))?.value);
-  if (!isUndo) return buildRemediationUpdate(store, context, now, { reason: `${reason} ${result}` });
-  const update = { outcome: 'undone', reason: `The fix was undone. ${result}` } as const;
-  // An alert that resolved while the fix was in place says nothing about the state after its undo.
-  return buildRemediationUpdate(store, context, now, update, { recurredAt: verification.startedAt });
+  const settings = (await ports.settings.read(tenant, 'recovery')).value;
+  if (status === 'ended' && !(await isStillOfUse(store, records, settings, now))) return endVerification(store, input);
+  if (status === 'verifying' && measured.stopRequest) return recordCheck(ports, input, records, { verification });
+
+  // Between two checks, the workflow wakes only to send Mendgate's own requests, and to see whether the alerts have
+  // resolved or an approver has asked it to stop.
+  const latest = records.watch?.value ?? verification;
+  const awaitsAlert = verification.phase === 'verifying' && verification.reason === 'alert';
+  if (getTimeUntilCheck(latest, now) > 0 && (!awaitsAlert || (await findFiringAlert(store, incident.value)))) {
+    if (status === 'verifying' && measured.plan.address)
+      await sendDueRequests(ports, tenant, measured.plan.address, ports.clock.now());
+    return toOutput('continue', getWaitSeconds(latest, now));
+  }
+  return recordCheck(ports, input, records, await runCheck(ports, records, settings));
 }
 
-/** Ends the verification as an approver asked. A fix that looks healthy and is kept ends under that name. */
-async function buildStop(
+/** Whether to go on measuring a remediation that has ended. */
+async function isStillOfUse(
   store: Store,
-  input: RemediationInput,
-  stored: Stored<Verification>,
-  request: StopRequest,
-): Promise<ChangeSet<Output>> {
-  const { now } = input;
-  const context = await loadRemediationContext(store, input);
-  const isKept = request.type === 'keep';
-  const verdict = isKept && stored.value.verdict === 'looks_healthy' ? 'looks_healthy' : 'stopped';
+  records: VerifiedRemediation,
+  settings: RecoverySettings,
+  now: Instant,
+): Promise<boolean> {
+  const [incident, remediation] = [records.incident.value, records.remediation.value];
+  const verification = records.verification.value;
+  if (isUnreported(records)) return incident.status === 'closed' && (incident.closedAt ?? now) <= remediation.openedAt;
+  // A user who closes the incident, or a new investigation, takes over from a fix that has no verdict.
+  if (!isVerdictWatched(verification))
+    return (
+      isRechecked(verification, now) && incident.status !== 'closed' && incident.remediations.includes(remediation.id)
+    );
+  // An alert can reopen the incident before the watch has confirmed a relapse, so only the next fix ends the watch.
+  const remediations = (await loadRemediations(store, incident)).map(({ value }) => value);
+  const isReplaced = remediations.some((other) => other.id !== remediation.id && replaces(other, verification));
+  return !isReplaced && secondsBetween(verification.checkedAt, now) < getWatchSeconds({ ...verification, settings });
+}
+
+const outcomesWithoutChange = ['pending', 'withdrawn', 'rejected', 'expired', 'refused', 'read'];
+
+/** Whether another fix has run since a verdict. One for another fault of the same investigation leaves a recovery as it is. */
+function replaces(other: Remediation, verification: Verification): boolean {
+  const { openedAt, endedAt = '', outcome } = other;
+  const hasRun = isExecuting(other) || (endedAt > verification.checkedAt && !outcomesWithoutChange.includes(outcome));
+  return hasRun && (hasFixFailed(verification) || openedAt >= verification.checkedAt);
+}
+
+const endVerification = (store: Store, input: RemediationInput): Promise<Output> =>
+  commit(store, { tenant: input.tenant, incident: input.incident }, async () => {
+    const stored = (await loadVerifiedRemediation(store, input))?.verification;
+    const ended = { phase: 'ended', recheckUntil: undefined } as const;
+    return {
+      output: toOutput('done'),
+      writes: stored ? [updateItem(schemas.verification, stored, { ...stored.value, ...ended })] : [],
+    };
+  });
+
+async function recordCheck(
+  ports: StepPorts<typeof id>,
+  input: RoundInput,
+  initial: VerifiedRemediation,
+  measured: Check,
+): Promise<Output> {
+  const { tenant, incident, now } = input;
+  const { store } = ports;
+  const { update } = concludeVerification(toSubject(initial), measured.verification);
+  // The notification of a late recovery names every fix that contributed.
+  if (measured.verification.phase === 'watching' && isHealthyAgain(update?.outcome))
+    await shareCredit(ports, input, { ...initial.remediation.value, ...update });
+  // Repeating a round without a verdict is harmless, and a receipt for each would fill the incident's partition.
+  const scope = { tenant, incident, ...(update && { receipt: input.receipt }) };
+  return commit<Output>(store, scope, async () => {
+    const records = await loadVerifiedRemediation(store, input);
+    // Another attempt of this step has been faster, or the incident has taken over from the fix.
+    if (records?.verification.rev !== initial.verification.rev || isOvertaken(records, initial))
+      return { output: toOutput('continue') };
+    // A request that arrived during the check was accepted, so it overrides the result.
+    const request = records.remediation.value.status === 'verifying' ? records.measured.stopRequest : undefined;
+    const check: Check = request ? { verification: stop(records.verification.value, request) } : measured;
+    const conclusion = concludeVerification(toSubject(records), check.verification);
+    const verifiedRevision = initial.incident.value.alertRevision ?? 0;
+    const next = { ...(check.watch ?? check.verification), phase: conclusion.phase };
+    return {
+      output: toOutput(conclusion.next, conclusion.update ? 1 : getWaitSeconds(next, next.checkedAt)),
+      ...(await buildCheckRecord(ports, records, { ...check, conclusion, verifiedRevision, now })),
+    };
+  });
+}
+
+/** Whether the incident of a remediation that has ended was closed or investigated again during the check. */
+const isOvertaken = ({ remediation, incident }: VerifiedRemediation, initial: VerifiedRemediation): boolean =>
+  remediation.value.status === 'ended' &&
+  (incident.value.status !== initial.incident.value.status ||
+    incident.value.investigation?.number !== initial.incident.value.investigation?.number);
+
+/** Ends a verification as an approver has asked. A fix that looks healthy and is kept keeps that verdict. */
+function stop(verification: Verification, request: StopRequest): Verification {
+  const verdict = request.type === 'keep' && verification.verdict === 'looks_healthy' ? 'looks_healthy' : 'stopped';
   const note = verdict === 'looks_healthy' ? ' Nothing failed, but it was too early to confirm a recovery.' : '';
-  const result = { verdict, message: describeStopRequest(request) + note, checks: stored.value.checks } as const;
-  const verification: Verification = { ...stored.value, ...result, reason: undefined, expectedSeconds: undefined };
-  const update =
-    verdict === 'looks_healthy'
-      ? toRecovered(context.proposal.value.plan, verification)
-      : { reason: result.message, ...(isKept && { outcome: 'unverified' as const }) };
-  return {
-    output: { verdict: isKept ? 'close' : 'roll_back', waitSeconds: 1 },
-    writes: [
-      updateItem(schemas.verification, stored, verification),
-      ...(await buildRemediationUpdate(store, context, now, update)),
-    ],
-    log: [buildSystemEntry('verify-recovery', now, 'verification_completed', context.proposal.value.id, result)],
-  };
+  const message = describeStopRequest(request) + note;
+  return { ...verification, verdict, message, reason: undefined, expectedSeconds: undefined };
 }

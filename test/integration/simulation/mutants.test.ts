@@ -101,7 +101,7 @@ const mutants: Mutant[] = [
     name: 'the workflow trusts the callback instead of reading the decision',
     file: 'statemachines/remediation.asl.json',
     from: '"Next": "Read decision",',
-    to: 'get Next() { return isOn ? "Wait for window" : "Read decision"; },',
+    to: 'get Next() { return isOn ? "Revalidate preconditions" : "Read decision"; },',
     also: [{ file: 'src/runtime/local/state-machines.ts', from: 'machines ??=', to: 'machines =' }],
     simulation: { scenario: 'demo-memory', decision: 'rejected', crashes: 2, maxChoices: 500 },
   },

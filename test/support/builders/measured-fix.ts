@@ -12,13 +12,13 @@ import type { Proposal } from '../../../src/contracts/remediation/remediation.ts
 import type { Verification } from '../../../src/contracts/remediation/verification.ts';
 import type { QueryContext } from '../../../src/core/diagnosis/collect/run-queries.ts';
 import { checkPrecondition } from '../../../src/core/execution/precondition-checks.ts';
-import { hasFaultReturned } from '../../../src/core/execution/verification/assess.ts';
 import { type CheckContext, createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import {
   checkRecovery,
-  measureAfterRecovery,
+  measureAfterVerdict,
   startVerification,
 } from '../../../src/core/execution/verification/measure.ts';
+import { assessRelapse } from '../../../src/core/execution/verification/relapse.ts';
 import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
 import type { Prober } from '../../../src/core/platform/ports/probes.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
@@ -110,13 +110,13 @@ export async function measureFix(plan: Plan, before: Moment, options: FixOptions
     },
     /** Measures as the watch after a recovery does, and says whether the fault is back. */
     async watch(moment: Moment): Promise<boolean> {
-      verification = await measureAfterRecovery(
+      verification = await measureAfterVerdict(
         toContext(moment),
         diagnosed,
         { ...verification, nextCheckAt: moment.at },
-        0,
+        settings,
       );
-      return hasFaultReturned(verification);
+      return assessRelapse(verification) !== undefined;
     },
   };
 }

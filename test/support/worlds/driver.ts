@@ -1,19 +1,10 @@
-// Joins the worlds to the code under test, as the steps `verify-recovery` and `recheck-recovery` call it.
+// Joins the worlds to the code under test, as the step `verify-recovery` calls it.
 
-import {
-  hasFixFailed,
-  haveSymptomsEnded,
-  isStillMeasured,
-  Verification,
-} from '../../../src/contracts/remediation/verification.ts';
+import { Verification } from '../../../src/contracts/remediation/verification.ts';
 import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
-import {
-  getTimeUntilCheck,
-  getWakeInterval,
-  scheduleRecheck,
-} from '../../../src/core/execution/verification/schedule.ts';
+import { getTimeUntilCheck, getWaitSeconds } from '../../../src/core/execution/verification/schedule.ts';
 import { sendDueRequests } from '../../../src/core/probes/own-requests/send.ts';
 import type { Answer, Responder } from './run.ts';
 
@@ -24,18 +15,16 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
   let record = await startVerification(createCheckContext(ports, proposal, clock.now()), incident, settings);
   let action: Answer['action'] = 'wait';
 
-  /** Acts on the latest verdict, and returns whether measuring goes on. */
+  /** Acts on the latest verdict, and returns whether measuring goes on. The watch after a recovery is left out. */
   function conclude(): boolean {
-    if (record.recheckUntil !== undefined)
-      return !hasFixFailed(record) && (!haveSymptomsEnded(record) || record.reason === 'other_fault');
-    if (isStillMeasured(record)) return true;
-    const conclusion = concludeVerification(proposal.plan, record);
-    const asksHuman = conclusion.next === 'confirm' || record.verdict === 'unverified';
-    if (conclusion.next === 'roll_back') action = 'roll_back';
-    else action = asksHuman ? 'ask' : 'keep';
-    if (conclusion.next !== 'close' || !conclusion.mayRecover) return false;
-    record = scheduleRecheck(record, clock.now());
-    return true;
+    const { next, phase, recheckUntil, update } = concludeVerification(proposal, record);
+    if (record.phase === 'verifying' && update) {
+      const asksHuman = next === 'confirm' || record.verdict === 'unverified';
+      if (next === 'roll_back') action = 'roll_back';
+      else action = asksHuman ? 'ask' : 'keep';
+    }
+    record = { ...record, phase, recheckUntil };
+    return phase === 'verifying' || recheckUntil !== undefined;
   }
 
   return async () => {
@@ -47,11 +36,7 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
     } else if (proposal.plan.address) await sendDueRequests(ports, proposal.tenant, proposal.plan.address, now);
     const goesOn = conclude();
     const { verdict, message } = record;
-    const waitSeconds = Math.min(
-      getTimeUntilCheck(record, now),
-      action === 'wait' ? getWakeInterval(record) : Infinity,
-    );
-    return { verdict, action, message, record, waitSeconds: goesOn ? waitSeconds : undefined };
+    return { verdict, action, message, record, waitSeconds: goesOn ? getWaitSeconds(record, now) : undefined };
   };
 };
 

@@ -132,21 +132,3 @@ const notVerified = (reason: Assessment['reason'], problems: string): Assessment
   reason,
   message: `Not verified: ${problems}.`,
 });
-
-/**
- * Whether a fault is back after a recovery. That only starts an investigation.
- *
- * @param wasReleased - Set after a later release. Its failures are another fault, unless they have the same finding.
- */
-export function hasFaultReturned(evidence: RecoveryEvidence, wasReleased = false): boolean {
-  const disturbance = findDisturbance(evidence);
-  if (disturbance && isLingering(disturbance, evidence)) return false;
-  // Over the whole watch, even a healthy service has a few bad slots.
-  const isBack = (course: Course) =>
-    course.indicator.kind === 'cause'
-      ? course.now === 'bad'
-      : !wasReleased && course.spell.length > 0 && isFailing({ ...course, relapses: 0 });
-  return listCourses(evidence, disturbance?.endedAt).some(
-    (course) => course.indicator.relation === 'affected' && isBack(course),
-  );
-}

@@ -1,43 +1,127 @@
-import { formatDuration } from '../../../contracts/common/time.ts';
+// What follows a check, given its verdict and the phase of the verification. Doubt never writes: only `worse` rolls back.
+
+import { addSeconds, formatDuration } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
+import type { Confirmation, Recovery, Remediation, StopRequest } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback, isUndoneByUser } from '../../../contracts/remediation/step.ts';
-import type { Verification } from '../../../contracts/remediation/verification.ts';
-import { mayBeMasked } from '../../../contracts/remediation/verification.ts';
+import {
+  hasFixFailed,
+  haveSymptomsEnded,
+  isStillMeasured,
+  isVerdictWatched,
+  mayBeMasked,
+  mayHaveHelped,
+  type Verification,
+} from '../../../contracts/remediation/verification.ts';
 import { hasEndedByItself } from './credit.ts';
+import { canWatch } from './measure.ts';
 import { recheckSeconds } from './schedule.ts';
 
-/** What the workflow does after a verdict. With `mayRecover`, measuring goes on after the remediation has ended. */
-export type Conclusion =
-  | { next: 'close' | 'roll_back'; update: Partial<Remediation>; mayRecover?: true }
-  | { next: 'confirm'; confirmation: Confirmation };
+/** What a verification is about, as far as that decides what follows a verdict. */
+export interface Subject {
+  plan: Plan;
+  /** Set if an approver has asked to end the verification. */
+  stopRequest?: StopRequest | undefined;
+  /** Set if Mendgate noticed the fix after its incident had closed. Whatever the verdict, that change stays. */
+  isUnreported?: boolean;
+  /** Set if its symptoms had ended, and only another fault remained. */
+  awaitsOtherFault?: boolean;
+}
 
-/** Decides what follows a final verdict. Doubt never writes: only `worse` rolls back. */
-export function concludeVerification(plan: Plan, verification: Verification): Conclusion {
-  const { verdict, reason, message } = verification;
+/** What the workflow does next. `close` also learns from the verdict. */
+type Next = { next: 'continue' | 'close' | 'roll_back' } | { next: 'confirm'; confirmation: Confirmation };
+
+/** The next phase and what goes with it. `update` is the result for the remediation, and is set with each new verdict. */
+export type Conclusion = Next & Pick<Verification, 'phase' | 'recheckUntil'> & { update?: Partial<Remediation> };
+
+const ended = { phase: 'ended', recheckUntil: undefined } as const;
+
+/** Decides what follows a check. `verification` has the verdict of the check, and the phase in which it was made. */
+export function concludeVerification(subject: Subject, verification: Verification): Conclusion {
+  const { phase, verdict, isRollback } = verification;
+  if (phase === 'watching') return concludeWatch(subject, verification);
+  // The next fix must not wait for a rollback that looks healthy to be confirmed.
+  if (isRollback && verdict !== 'pending' && !subject.stopRequest) return { next: 'close', ...ended, update: {} };
+  if (isStillMeasured(verification)) return { next: 'continue', phase };
+  if (subject.stopRequest) return concludeStop(subject.plan, subject.stopRequest, verification);
+  return subject.isUnreported
+    ? concludeUnreportedFix(subject.plan, verification)
+    : concludeFix(subject.plan, verification);
+}
+
+function concludeFix(plan: Plan, verification: Verification): Conclusion {
+  const { verdict, reason, message, checkedAt } = verification;
+  const recheck = { phase: 'watching', recheckUntil: addSeconds(checkedAt, recheckSeconds) } as const;
   switch (verdict) {
     case 'recovered':
     case 'looks_healthy':
-      if (reason !== 'other_fault') return { next: 'close', update: toRecovered(plan, verification) };
-      return { next: 'close', update: { ...toRecovered(plan, verification), outcome: 'kept' }, mayRecover: true };
+      if (reason !== 'other_fault') return { next: 'close', ...recover(plan, verification) };
+      return { next: 'close', ...recheck, update: { ...toRecovered(plan, verification), outcome: 'kept' } };
     case 'still_failing':
       // A later plan can undo any other step, but only this one can run a runbook's own rollback commands.
       if (plan.steps.some((step) => step.type === 'runbook.step' && hasRollback(step)) && !mayBeMasked(verification))
         return offerRollback(message, 'It has not ended the failures.');
-      return { next: 'close', update: { outcome: 'kept', reason: message } };
+      return { next: 'close', ...watchVerdict(verification), update: { outcome: 'kept', reason: message } };
     case 'worse':
       return rollBack(plan, verification);
     default: {
       if (reason === 'unmeasured')
-        return { next: 'close', update: { outcome: 'unverified', reason: describeUnmeasured(plan, verification) } };
+        return {
+          next: 'close',
+          ...ended,
+          update: { outcome: 'unverified', reason: describeUnmeasured(plan, verification) },
+        };
       const notice = `Checks continue for up to ${formatDuration(recheckSeconds)}.`;
-      return { next: 'close', update: { outcome: 'unverified', reason: `${message} ${notice}` }, mayRecover: true };
+      return { next: 'close', ...recheck, update: { outcome: 'unverified', reason: `${message} ${notice}` } };
     }
   }
 }
 
+/** A fix that looks healthy and is kept ends under that name. */
+function concludeStop(plan: Plan, { type }: StopRequest, verification: Verification): Conclusion {
+  const { verdict, message: reason } = verification;
+  if (type === 'roll_back') return { next: 'roll_back', ...ended, update: { reason } };
+  if (verdict === 'looks_healthy') return { next: 'close', ...recover(plan, verification) };
+  return { next: 'close', ...ended, update: { outcome: 'unverified', reason } };
+}
+
+function concludeUnreportedFix(plan: Plan, verification: Verification): Conclusion {
+  if (haveSymptomsEnded(verification)) return { next: 'close', ...recover(plan, verification) };
+  const outcome = hasFixFailed(verification) ? 'kept' : 'unverified';
+  return { next: 'close', ...ended, update: { outcome, reason: verification.message } };
+}
+
+/** The plan no longer holds its locks, so a late verdict changes nothing in the target. */
+function concludeWatch({ plan, awaitsOtherFault }: Subject, verification: Verification): Conclusion {
+  const { reason, message, otherFix, recheckUntil } = verification;
+  const watch = { next: 'continue', phase: 'watching', recheckUntil } as const;
+  const fail = (outcome: 'recurred' | 'kept'): Conclusion => ({
+    next: 'close',
+    ...ended,
+    update: { outcome, reason: message, ...(outcome === 'kept' && { recovery: undefined }) },
+  });
+  if (reason === 'reintroduced') return { next: 'close', ...ended, update: {} };
+  if (reason === 'overturned') return { next: 'close', ...ended, update: { outcome: 'unverified', reason: message } };
+  if (isVerdictWatched(verification)) return reason === 'relapse' ? fail('recurred') : watch;
+  // A late recovery is not learned from, because something else may have caused it.
+  if (haveSymptomsEnded(verification) && reason !== 'other_fault')
+    return { next: 'continue', ...recover(plan, verification) };
+  if (!hasFixFailed(verification)) return watch;
+  if (awaitsOtherFault || !mayHaveHelped(verification)) return fail('recurred');
+  // Another fix that is under way may still end the other symptoms.
+  return otherFix === undefined ? fail('kept') : watch;
+}
+
+const watchVerdict = (verification: Verification) =>
+  ({ phase: canWatch(verification) ? 'watching' : 'ended', recheckUntil: undefined }) as const;
+
+const recover = (plan: Plan, verification: Verification): Omit<Conclusion, 'next'> => ({
+  ...watchVerdict(verification),
+  update: toRecovered(plan, verification),
+});
+
 /** Returns the outcome of a remediation whose symptoms have ended. */
-export function toRecovered(plan: Plan, verification: Verification): Partial<Remediation> {
+function toRecovered(plan: Plan, verification: Verification): Partial<Remediation> {
   const credit = plan.remainingCause === undefined ? 'fixed' : 'mitigated';
   const recovery: Recovery = hasEndedByItself(verification) ? 'unrelated' : credit;
   const note = {
@@ -57,8 +141,8 @@ function describeUnmeasured({ verification: { type } }: Plan, { indicators, mess
 function rollBack(plan: Plan, { message }: Verification): Conclusion {
   // A user is asked to undo their own steps in any case.
   const steps = plan.steps.filter((step) => !isUndoneByUser(step));
-  if (!steps.some((step) => step.confirmRollback)) return { next: 'roll_back', update: { reason: message } };
-  return offerRollback(message, 'More fails than before it.');
+  if (steps.some((step) => step.confirmRollback)) return offerRollback(message, 'More fails than before it.');
+  return { next: 'roll_back', ...ended, update: { reason: message } };
 }
 
 function offerRollback(message: string, summary: string): Conclusion {
@@ -71,5 +155,5 @@ function offerRollback(message: string, summary: string): Conclusion {
     rejected: keepChange,
     expired: keepChange,
   };
-  return { next: 'confirm', confirmation };
+  return { next: 'confirm', confirmation, ...ended, update: {} };
 }

@@ -13,6 +13,7 @@ export async function hasLaterRelease(
   { workloads }: Verification,
   at: Instant,
 ): Promise<boolean> {
+  if (context.proposal.cluster === undefined || context.proposal.plan.verification.type === 'aws') return false;
   const affected = workloads.filter(({ relation }) => relation === 'affected').map(({ object }) => object);
   for (const object of [context.proposal.plan.target, ...affected])
     if (await inspect(context, object, (cluster) => hasReleaseAfter(cluster, object, at))) return true;

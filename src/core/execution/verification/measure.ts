@@ -10,6 +10,7 @@ import type { Indicator, Verification } from '../../../contracts/remediation/ver
 import { assess } from './assess.ts';
 import { type CheckContext, loadAlerts } from './context.ts';
 import { lingeringSeconds } from './controls.ts';
+import { listCourses } from './course.ts';
 import { readAlertQueries } from './readers/alert-queries.ts';
 import { readAlerts } from './readers/alerts.ts';
 import { readAwsSignals } from './readers/aws/signals.ts';
@@ -32,7 +33,7 @@ import { readUsage } from './readers/usage.ts';
 import { selectWorkloads } from './readers/workloads.ts';
 import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
-import { getCheckInterval, getWakeInterval } from './schedule.ts';
+import { getCheckInterval, getWakeInterval, getWatchInterval, getWatchSeconds } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 
 /** These measure what the plan changes, and so tell when it has taken effect. */
@@ -67,6 +68,10 @@ const controlReaders: Record<string, Reader> = {
   nodes: readNodes,
 };
 
+/** An alert reopens its incident by itself. A watch runs no commands, and sends no requests that Mendgate has chosen. */
+const unwatchedReaders = ['alerts', "runbook's checks", 'requests of Mendgate'];
+const probeReaders = ['plan probes', 'probes'];
+
 /** Covers the time that a check itself takes. */
 const toleratedDelaySeconds = 15;
 
@@ -76,6 +81,7 @@ export const createVerification = (settings: RecoverySettings, startedAt: Instan
   rollout: { is: 'running', waitedSeconds: 0 },
   elapsedSeconds: 0,
   settings,
+  phase: 'verifying',
   verdict: 'pending',
   message: 'not checked yet',
   baseline: null,
@@ -157,25 +163,49 @@ export async function checkRecovery(
   return { ...next, nextCheckAt: addSeconds(now, getCheckInterval(proposal.plan, next)) };
 }
 
-/**
- * Goes on measuring after a recovery. Alerts report a relapse by themselves, so only the cluster and its sources are read.
- *
- * @param intervalSeconds - The time until the next call.
- */
-export async function measureAfterRecovery(
+/** Goes on measuring after a verdict. `previous` is the verification with that verdict, or the last result of this function. */
+export async function measureAfterVerdict(
   context: CheckContext,
   incident: Incident,
   previous: Verification,
-  intervalSeconds: number,
+  settings: RecoverySettings,
 ): Promise<Verification> {
   const round: Round = { ...(await openRound(context, incident, previous)), mayRecover: false, isAfterRecovery: true };
-  const targets = await readTargets(round);
+  const watched = listWatchedReaders(previous);
+  const select = <T>(readers: Record<string, T>) =>
+    Object.fromEntries(Object.entries(readers).filter(([name]) => watched.includes(name)));
+  const targets = await readTargets(round, select(targetReaders));
   round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
-  await runReaders(round, workloadReaders);
+  await runReaders(round, select(symptomReaders));
   if (hasRecentFailure(round)) await readControls(round);
   const { indicators, rollout, elapsedSeconds, now } = round;
-  const times = { elapsedSeconds, checkedAt: now, nextCheckAt: addSeconds(now, intervalSeconds) };
-  return { ...previous, ...times, rollout, indicators: limitSize(indicators) };
+  const next: Verification = {
+    ...previous,
+    indicators: limitSize(indicators),
+    rollout,
+    elapsedSeconds,
+    settings,
+    watchedFrom: previous.watchedFrom ?? previous.elapsedSeconds,
+    checkedAt: now,
+  };
+  return { ...next, nextCheckAt: addSeconds(now, getWatchInterval(context.proposal.plan, next)) };
+}
+
+/** Whether a verdict is to be watched, and something can contradict it. */
+export const canWatch = (verification: Verification): boolean =>
+  getWatchSeconds(verification) > 0 && listWatchedReaders(verification).length > 0;
+
+/**
+ * A watch is long, so it reads only the state of the targets and the sources that showed the fault. It runs the team's
+ * probes only if no other source has shown the work to fail.
+ */
+export function listWatchedReaders(verification: Verification): string[] {
+  const indicators = listCourses(verification)
+    .map(({ indicator }) => indicator)
+    .filter(({ kind, measurements }) => kind === 'availability' || measurements.some(isBad))
+    .filter(({ relation, reader }) => relation === 'affected' && !unwatchedReaders.includes(reader));
+  const passive = indicators.filter(({ reader }) => !probeReaders.includes(reader));
+  return (passive.some(({ isWork }) => isWork) ? passive : indicators).map(({ reader }) => reader);
 }
 
 /** Commands without checks do not say when they have taken effect. */
@@ -240,9 +270,9 @@ async function updateWorkloads(round: Round): Promise<void> {
   }
 }
 
-async function readTargets(round: Round): Promise<TargetReading[]> {
+async function readTargets(round: Round, readers = targetReaders): Promise<TargetReading[]> {
   const readings: TargetReading[] = [];
-  for (const [reader, read] of Object.entries(targetReaders)) {
+  for (const [reader, read] of Object.entries(readers)) {
     const own = { ...round, reader };
     const reading = await read(own).catch((error): TargetReading => {
       const message = describeError(error);

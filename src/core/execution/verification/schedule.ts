@@ -1,19 +1,23 @@
 // When a fix is measured again.
 
-import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { defaultWatchSeconds } from '../../../contracts/config/settings.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
-import { isStillMeasured } from '../../../contracts/remediation/verification.ts';
+import { hasFixFailed, haveSymptomsEnded, isStillMeasured } from '../../../contracts/remediation/verification.ts';
 import { listCourses } from './course.ts';
+import { confirmationSeconds, maySoonRelapse } from './relapse.ts';
 import { slotSeconds } from './slots.ts';
 
 /** For how long a fix that is not verified is measured after its remediation has ended. */
 export const recheckSeconds = 6 * 3600;
 
-/** Keeps an execution below the Step Functions limit of 25,000 history events. */
+/** After this many rounds, a new execution takes over. Each adds 9 events to a Step Functions history, which holds 25,000. */
+export const maxRoundsPerExecution = 500;
+
+/** A long window needs no more checks than this. */
 const maxChecksPerWindow = 200;
-/** The shortest interval grows to this share of the elapsed time, for the same reason. */
+/** The shortest interval grows to this share of the elapsed time. */
 const elapsedShare = 0.02;
 /** The longer nothing has changed, the less likely it is to change now. Six hours take about 100 checks. */
 const backoff = { share: 0.25, maxSeconds: 60, recheckShare: 0.1 };
@@ -23,8 +27,10 @@ const cloudWatchSeconds = 60;
 const wakeSeconds = 10;
 /** A reading of the present state queries metrics, which change more slowly than checks are repeated. */
 const readingSeconds = 60;
-/** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 10 checks. */
-const watch = { defaultSeconds: 1800, minIntervalSeconds: 30 };
+/** A metric's window shows a recovery within this time. Later readings would cost queries and show nothing new. */
+const metricLagSeconds = 300;
+/** A fault that returns usually does so soon, so each slot is checked at first. Half an hour takes about 60 checks. */
+const watch = { closeSeconds: 600, share: 0.05 };
 
 /** Returns the shortest wait in whole seconds: the configured interval, or more for a long window or a long rollout. */
 export function getMinInterval(verification: Verification): number {
@@ -39,9 +45,13 @@ export function getMinInterval(verification: Verification): number {
 
 /** Returns the whole seconds from the latest check to the next. */
 export function getCheckInterval(plan: Plan, verification: Verification): number {
-  const floor = Math.max(getMinInterval(verification), plan.verification.type === 'aws' ? cloudWatchSeconds : 0);
+  if (haveSymptomsEnded(verification) && verification.reason !== 'other_fault')
+    return getWatchInterval(plan, verification);
+  const floor = Math.max(getMinInterval(verification), getSourceInterval(plan));
   return Math.ceil(Math.max(floor, getUsefulInterval(verification)));
 }
+
+const getSourceInterval = ({ verification }: Plan): number => (verification.type === 'aws' ? cloudWatchSeconds : 0);
 
 function getUsefulInterval(verification: Verification): number {
   const { rollout, reason, expectedSeconds = Infinity, recheckUntil, checkedAt, settings } = verification;
@@ -68,6 +78,16 @@ export const getTimeUntilCheck = ({ checkedAt, nextCheckAt }: Verification, now:
 export const getWakeInterval = (verification: Verification): number =>
   Math.max(verification.reason === 'alert' ? 0 : wakeSeconds, getMinInterval(verification));
 
+/** Returns the whole seconds until the next round. After a verdict, nothing needs the workflow between two checks. */
+export const getWaitSeconds = (verification: Verification, now: Instant): number =>
+  Math.max(
+    1,
+    Math.min(
+      getTimeUntilCheck(verification, now),
+      verification.phase === 'verifying' ? getWakeInterval(verification) : Infinity,
+    ),
+  );
+
 /** Whether a check also reads the incident's present state. */
 export const isReadingDue = (previous: Verification, next: Verification): boolean =>
   !isStillMeasured(next) ||
@@ -76,26 +96,27 @@ export const isReadingDue = (previous: Verification, next: Verification): boolea
   previous.readAt === undefined ||
   secondsBetween(previous.readAt, next.checkedAt) >= readingSeconds;
 
-/** Marks a verification so that measuring goes on after its remediation has ended. */
-export const scheduleRecheck = (verification: Verification, now: Instant): Verification => ({
-  ...verification,
-  recheckUntil: addSeconds(now, recheckSeconds),
-});
+/** Whether a check of a watch also reads the incident's present state. */
+export const isWatchReadingDue = ({ watchedFrom = 0, elapsedSeconds, readAt, checkedAt }: Verification): boolean =>
+  elapsedSeconds - watchedFrom <= metricLagSeconds && secondsBetween(readAt ?? checkedAt, checkedAt) >= readingSeconds;
 
 /** Whether the verdict can still become `recovered`. */
 export const isRechecked = ({ recheckUntil }: Verification, now: Instant): boolean =>
   recheckUntil !== undefined && now < recheckUntil;
 
-/**
- * Returns the whole seconds until a recovered target is measured again, or undefined if the watch is over. Only a
- * cluster is watched, because its reads are free and run no commands.
- */
-export function getWatchInterval(
-  plan: Plan,
-  { watchSeconds = watch.defaultSeconds }: RecoverySettings,
-  elapsedSeconds: number,
-): number | undefined {
-  if (elapsedSeconds >= watchSeconds || plan.verification.type !== 'kubernetes') return undefined;
-  const interval = Math.max(watch.minIntervalSeconds, elapsedSeconds);
-  return Math.ceil(Math.min(interval, intervalSeconds.max, watchSeconds - elapsedSeconds));
+/** Returns for how long a verdict is watched. A recovery long after a failure does not show that the verdict was wrong. */
+export function getWatchSeconds(verification: Verification): number {
+  const { watchSeconds = defaultWatchSeconds } = verification.settings;
+  return hasFixFailed(verification) ? Math.min(watchSeconds, watch.closeSeconds) : watchSeconds;
+}
+
+/** Returns the whole seconds from the latest check of a watch to the next. */
+export function getWatchInterval(plan: Plan, verification: Verification): number {
+  const { settings, elapsedSeconds, watchedFrom = elapsedSeconds } = verification;
+  const floor = Math.max(settings.checkIntervalSeconds, getSourceInterval(plan));
+  if (hasFixFailed(verification)) return Math.max(floor, backoff.maxSeconds);
+  const seconds = elapsedSeconds - watchedFrom;
+  const usual = seconds < watch.closeSeconds ? slotSeconds : Math.min(intervalSeconds.max, seconds * watch.share);
+  const interval = maySoonRelapse(verification) ? confirmationSeconds : usual;
+  return Math.ceil(Math.max(floor, interval));
 }

@@ -91,14 +91,14 @@ export function describeHandover(facts: OverviewFacts) {
     const canUndo = listControls(facts).some((control) => control.type === 'undo' && control.id === id);
     const text = `Check that the problem is over, then close the incident${canUndo ? `, or choose "${controlLabels.undo}"` : ''}.`;
     if (canUndo) commands.push(formatCommand('mendgate incidents undo', incident.id, id));
-    const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
+    const reason = facts.canQuote ? ` ${describeLatestCheck(facts, unverified)}` : '';
     return { state: 'escalated', label: 'Not verified', text: text + reason, commands } as const;
   }
   const [waiting] = plans.every(({ remediation }) => remediation.recovery)
     ? plans.filter(({ remediation }) => awaitsOtherFault(remediation))
     : [];
   if (waiting) {
-    const reason = facts.canQuote ? `${toSentence(waiting.remediation.reason)} ` : '';
+    const reason = facts.canQuote ? `${describeLatestCheck(facts, waiting)} ` : '';
     const text = `${reason}Mendgate ends the incident when the other fault has ended.`;
     return { state: 'escalated', label: 'Another fault remains', text, commands } as const;
   }
@@ -122,6 +122,13 @@ export function describeHandover(facts: OverviewFacts) {
     return { state: 'unexplained', label: 'Cause unknown', text, commands } as const;
   const advice = 'Give the pods time to start. Mendgate checks them again, and tells you if it finds a cause.';
   return { state: 'unexplained', label: 'Still starting', text: advice, commands } as const;
+}
+
+/** A remediation's reason is that of its verdict. While checks continue, they can show something else. */
+function describeLatestCheck({ verifications }: OverviewFacts, { proposal, remediation }: CurrentPlan): string {
+  const { message, recheckUntil } = verifications.get(proposal.id) ?? {};
+  if (recheckUntil === undefined) return toSentence(remediation.reason);
+  return `${message} Checks continue until ${formatUtcMinute(recheckUntil)}.`;
 }
 
 function labelFailure(plans: readonly CurrentPlan[]): string {

@@ -1,6 +1,7 @@
 import type { Migration } from '../migration.ts';
 import { migratePolicy } from './policy.ts';
 import { migrateUserSteps } from './user-steps.ts';
+import { migrateVerifications } from './verification.ts';
 
 /** From format 6 to 7, with one migration for each feature. Each one sees the results of those before it. */
-export const fromFormat6: readonly Migration[] = [migratePolicy, migrateUserSteps];
+export const fromFormat6: readonly Migration[] = [migratePolicy, migrateUserSteps, migrateVerifications];

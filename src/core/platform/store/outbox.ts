@@ -51,6 +51,16 @@ export function queueStart({ name, input, ...row }: Start): Write {
   return createItem(schemas.outbox, keys.outbox(tenant, incident, id), start);
 }
 
+/** Builds the outbox row that indexes or summarizes an incident. `cause` tells the rows of one moment apart. */
+export function queueFollowUp(
+  kind: 'index' | 'summarize',
+  { tenant, incident, at }: { tenant: string; incident: string; at: Instant },
+  cause: string | number,
+): Write {
+  const id = deriveId(incident, kind, cause, at);
+  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), { id, tenant, incident, at, kind });
+}
+
 /** An incident has at most one row of this kind. */
 export const reconciliationId = 'reconcile';
 

@@ -39,17 +39,10 @@ export async function expectValidAuditLog(deployment: Deployment, incident: stri
 /** Compares the state transitions of an incident that the rules fixed with the cost guide. */
 export async function expectDocumentedTransitions(deployment: Deployment, incident: string): Promise<void> {
   // How often a state repeats depends on timing. Each check enters three states, but the last one does not wait.
-  // The same holds for the watch, after which the final state follows.
-  const checkStates = new Set([
-    'Verify recovery',
-    'Recovered?',
-    'Wait for next check',
-    'Recheck recovery',
-    'Check again?',
-    'Wait for recheck',
-  ]);
+  // The same holds for the watch, after which the final state follows. "May the plan run?" is entered twice.
+  const checkStates = new Set(['Verify recovery', 'Measure again?', 'Wait for next check']);
   const otherStates = new Set((await listTransitions(deployment, incident)).filter((name) => !checkStates.has(name)));
   expect(readText('docs/guides/aws-costs.md'), 'update the cost guide').toContain(
-    `${otherStates.size - 1} state transitions, plus 3 for each recovery check`,
+    `${otherStates.size} state transitions, plus 3 for each recovery check`,
   );
 }

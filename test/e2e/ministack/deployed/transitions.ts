@@ -7,6 +7,10 @@ import {
 import { pollUntil } from '../../../../tools/k8s/kube.ts';
 import type { createDeploymentClient } from './client.ts';
 
+const isWatching = (states: readonly string[]): boolean =>
+  states.includes('Close remediation') &&
+  states.lastIndexOf('Wait for next check') > states.indexOf('Close remediation');
+
 /** Waits until an incident's executions have ended or only watch for a recurrence. Returns the names of the states that they entered. */
 export async function listTransitions(
   { config, outputs }: ReturnType<typeof createDeploymentClient>,
@@ -27,7 +31,7 @@ export async function listTransitions(
         if (JSON.parse((await describe()).input ?? '{}').incident !== incident) continue;
         const options = { timeoutMs: 120_000, intervalMs: 400 };
         const isSettled = async () =>
-          (await describe()).status !== 'RUNNING' || (await listStates(executionArn)).includes('Wait for recheck');
+          (await describe()).status !== 'RUNNING' || isWatching(await listStates(executionArn));
         await pollUntil(`${executionArn} to end`, isSettled, options);
         entered.push(...(await listStates(executionArn)));
       }

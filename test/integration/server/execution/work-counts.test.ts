@@ -91,7 +91,7 @@ test('a fix is executed, verified and watched with few reads, and only of relate
   await server.reach('recovered');
   expect(counts.storeReads).toBeLessThanOrEqual(720);
   await run(1900);
-  expect(reads.length).toBeLessThanOrEqual(235);
+  expect(reads.length).toBeLessThanOrEqual(950);
   expect(new Set(listLogs())).toEqual(new Set(['logs cart', 'logs web']));
 });
 

@@ -13,7 +13,6 @@ const fields: Record<string, unknown> = {
   incident: '01KTEST',
   execution: 'e',
   now: '2026-03-01T08:00:00.000Z',
-  closedAt: '2026-03-01T08:00:00.000Z',
   remediation: 'r',
   question: 'q',
   clusterState: 'w',

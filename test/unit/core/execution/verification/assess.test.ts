@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Indicator, isStillMeasured } from '../../../../../src/contracts/remediation/verification.ts';
-import { assess, hasFaultReturned } from '../../../../../src/core/execution/verification/assess.ts';
+import { assess } from '../../../../../src/core/execution/verification/assess.ts';
 import { hasEndedByItself } from '../../../../../src/core/execution/verification/credit.ts';
 import { measureRequests } from '../../../../../src/core/execution/verification/slots.ts';
 import {
@@ -211,12 +211,4 @@ test.for<[string, boolean, Indicator[], Options?]>([
   ['late, but its pods became ready', false, [requests('555|555.'), pods('FFF|.')]],
 ])('a failure that ended %s has ended by itself: %s', ([, expected, indicators, options]) => {
   expect(hasEndedByItself(measureUntil(300, indicators, options))).toBe(expected);
-});
-
-test.for<[string, boolean, Indicator[]]>([
-  ['fail for a minute', true, [requests('555|........5')]],
-  ['have a few bad slots', false, [requests('555|.....s.s.s.s.s.')]],
-  ['fail while a control does', false, [requests('555|........5'), control('...|........F')]],
-])('if requests %s after a recovery, the fault has returned: %s', ([, expected, indicators]) => {
-  expect(hasFaultReturned(measureUntil(240, indicators))).toBe(expected);
 });
