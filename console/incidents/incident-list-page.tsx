@@ -88,6 +88,7 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
               <Button iconName="refresh" ariaLabel="Refresh the list" onClick={refresh} />
               <PageButton href="/changes" />
               <PageButton href="/silences" />
+              <PageButton href="/temporary-changes" />
               <CreateIncidentButton />
             </SpaceBetween>
           }

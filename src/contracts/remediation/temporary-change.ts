@@ -66,12 +66,14 @@ nameSchema({ TemporaryChange }, 'A stopgap, or a change that its source does not
 export const describeFields = ({ fields, title }: TemporaryChange): string[] =>
   fields.length > 0 ? fields.map(describeFieldDiff) : [title];
 
-/** Says why a change is temporary. */
-export const describeReason = ({ stopgap, deployer }: TemporaryChange): string =>
-  joinSentences(
-    stopgap !== undefined && toSentence(`it is a stopgap: ${stopgap}`),
-    deployer && `The source of ${nameDeployer(deployer)} does not have it, so the next deployment can undo it.`,
+/** Says why a change is or was temporary. */
+export function describeReason({ stopgap, deployer, end }: TemporaryChange): string {
+  const lack = end ? 'did not have it' : 'does not have it, so the next deployment can undo it';
+  return joinSentences(
+    stopgap !== undefined && toSentence(`it ${end ? 'was' : 'is'} a stopgap: ${stopgap}`),
+    deployer && `The source of ${nameDeployer(deployer)} ${lack}.`,
   );
+}
 
 const endings: Record<TemporaryEnd['type'], string> = {
   deployed: 'Kept in a deployment',

@@ -19,9 +19,10 @@ import {
   startWithStopgap,
   untilListed,
 } from '../../../support/server/temporary-changes.ts';
-import { addClient, administer } from '../../../support/server/tenancy.ts';
+import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, type TestUserName } from '../../../support/server/test-server.ts';
 import { inAssistantMode, startUserStepServer } from '../../../support/server/user-steps.ts';
+import { propose } from '../../../support/submitted-plans.ts';
 
 const day = 86_400;
 const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
@@ -227,6 +228,22 @@ describe('a fix of a Helm release', () => {
     edit(server, 'helm', '/metadata/labels/helm.sh~1chart', 'shop-1.1');
     await pass(server, 60);
     expect(await findEnd(server)).toMatchObject({ type: 'deployed', revision: 'Helm (release shop), chart shop-1.1' });
+  });
+
+  test('has no secret in its record, its reminder or its audit log', async () => {
+    const server = await startServerWithHistory({}, 'demo-healthy');
+    deployWithHelm(server);
+    const env = [{ name: 'CACHE_URL', value: 'redis://cart:maple-River-2931x@cache:6379' }];
+    edit(server, 'helm', '/spec/template/spec/containers/0/env', env);
+    await pass(server, 300);
+    const params = { container: 'app', name: 'CACHE_URL', value: 'redis://cache:6379' };
+    await administer(server, 'POST', '/proposals', { ...shop, proposals: [propose('workload.set-env', 'cart', params)] });
+    await approveNext(server);
+    const change = await untilListed(server);
+    await pass(server, day);
+    const reminder = server.mailbox.at(-1)?.text;
+    expect(reminder).toContain('env[CACHE_URL].value changed');
+    expect(JSON.stringify([change, reminder, await server.log(change.incident)])).not.toContain('maple');
   });
 
   test('belongs to the user who ran it', async () => {
