@@ -8,7 +8,7 @@ import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.
 import { getValueAt } from '../../../src/core/platform/common/json.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import type { HttpTestServer } from '../../support/server/http.ts';
-import { withSteps } from '../../support/server/plans.ts';
+import { emptyCache, withSteps } from '../../support/server/plans.ts';
 import { administer } from '../../support/server/tenancy.ts';
 import { tenant } from '../../support/server/test-server.ts';
 import { inAssistantMode, startUserStepServer } from '../../support/server/user-steps.ts';
@@ -144,6 +144,27 @@ test('a plan that was copied and became stale is withdrawn, also on the page of 
     const { proposals } = IncidentDetails.parse(await administer(server, 'GET', `/incidents/${request.incident}`));
     return proposals.find(({ plan }) => JSON.stringify(plan).includes('I turned the cache off'));
   });
+});
+
+test('a command is reported with its exit status, which pasted output fills in', { timeout }, async () => {
+  const server = await startUserStepServer({ wrapPorts: (ports) => withSteps(ports, emptyCache) });
+  const request = await server.openApprovalRequest();
+  const page = await openPage(server, phone);
+  await signIn(page, server, 'ada', `/incidents/${request.incident}`);
+  await getButton(page, 'I ran it').tap();
+  const dialog = page.getByRole('dialog', { name: 'I ran it' });
+  expect(await dialog.getByRole('button', { name: 'I ran it' }).isDisabled()).toBe(true);
+  await dialog.getByLabel('Output (optional)').fill('file not found\n[mendgate: step 1 exit status 127]');
+  await expect.poll(() => dialog.getByLabel('Exit status', { exact: true }).inputValue()).toBe('127');
+  await inspect(page, 'report');
+  await submitDialog(page, 'I ran it');
+
+  await server.untilNextRequest(request);
+  await page
+    .getByText(/failed at step 1.*status 127/)
+    .first()
+    .waitFor();
+  await inspect(page, 'failed');
 });
 
 /** Replaces the fix with a step that gives the healthy workload `web` an image that does not exist. */

@@ -51,7 +51,9 @@ test('records a command as failed by its exit status', async () => {
   const { stdout } = await run('approvals', 'ran', request.code, '--exit-status', '1', '--output', `1=${file}`);
   expect(stdout).toMatch(/step 1 .* exited with status 1/);
   await server.untilNextRequest(request);
-  expect((await run('incidents', 'show', request.incident)).stdout).toMatch(/failed\s+at\s+step\s+1.*logged\s+in/s);
+  expect((await run('incidents', 'show', request.incident)).stdout).toMatch(/failed\s+at\s+step\s+1/);
+  const { operations } = JSON.parse((await run('--format', 'json', 'incidents', 'show', request.incident)).stdout);
+  expect(operations).toMatchObject([{ output: { log: expect.stringContaining('logged in') } }]);
 });
 
 test('shows no command until the user has acknowledged what the policy objects to', async () => {

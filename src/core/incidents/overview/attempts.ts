@@ -219,14 +219,13 @@ function describeRun(attempt: Attempt): Sentences {
   return [applied, progress, ...(reason === undefined || isRolledBack ? ending : [reason])];
 }
 
+/** The output is not quoted, because an email and the page of its link show earlier attempts too. */
 function describeFailedCommand(attempt: Attempt, { step, output, startedAt }: OperationRecord): Sentences {
   const { proposal, operations, name } = attempt;
   const rollbacks = operations.filter(({ direction }) => direction === 'rollback');
   const remaining = describeRemainingChanges(proposal.plan, operations);
-  const lastLine = typeof output.log === 'string' ? output.log.split('\n').at(-1) : undefined;
   return [
     `${name} failed at step ${step + 1}: the command that ${output.ranBy} ran at ${formatUtcMinute(startedAt)} exited with status ${output.exitStatus}.`,
-    quote(attempt, lastLine && `Its output ended with: ${lastLine}`),
     rollbacks.length > 0 && (rollbacks.every(hasSucceeded) ? 'Other steps were undone.' : 'The rollback failed.'),
     remaining.length > 0 && `Still in effect: ${remaining.join(', ')}.`,
   ];

@@ -318,10 +318,12 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
     const next = await getRequest(server, (await server.untilNextRequest(request)).code);
     expect([next.kind, next.earlierAttempts]).toEqual([
       'suggestion',
-      [expect.stringMatching(/failed at step 1: .*ada.* status 1\..*executable file not found/)],
+      [expect.stringMatching(/failed at step 1: .*ada.* status 1\.$/)],
     ]);
     const { operations, verifications } = await getIncident(server, request.incident);
-    expect(operations).toMatchObject([{ outcome: 'failed', output: { exitStatus: 1 } }]);
+    expect(operations).toMatchObject([
+      { outcome: 'failed', output: { exitStatus: 1, log: 'executable file not found' } },
+    ]);
     expect(verifications?.[request.proposal]?.checks).toBe(0);
     expect((await getRequest(server, formatApprovalName(request))).steps).toMatchObject([{ hasRun: false }]);
     await expectNoCredit(server, request);
@@ -468,6 +470,17 @@ test('the kill switch objects to the step of a user in a mixed plan', async () =
   await server.send('PUT', '/api/v1/kill-switch', { as: 'bob', body: { stopped: true } });
   await pass(server, 10);
   expect((await reload(server, pause)).objections).toEqual(['The kill switch is on.']);
+});
+
+test('a mixed plan rolls back the steps of Mendgate if the command of a user fails', { tags: ['slow'] }, async () => {
+  const { server, pause } = await pauseMixedPlan();
+  await server.report(pause, 'ada', { steps: [{ number: 2, exitStatus: 1 }] });
+  const next = await server.untilNextRequest(pause);
+  expect([next.kind, server.listEvents('rolled_back')]).toMatchObject([
+    'plan_approval',
+    [{ detail: { operations: 1, complete: true } }],
+  ]);
+  expect(await loadEpisodes(server.ports.store, tenant, pause.incident)).toEqual([]);
 });
 
 test('a mixed plan is approved, pauses at the step of a user, and then goes on', async () => {

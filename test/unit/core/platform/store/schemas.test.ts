@@ -25,6 +25,7 @@ import { addRepository } from '../../../../support/server/repositories.ts';
 import { manualRunbook } from '../../../../support/server/runbooks.ts';
 import { startWithStopgap } from '../../../../support/server/temporary-changes.ts';
 import { administer } from '../../../../support/server/tenancy.ts';
+import { startUserStepServer } from '../../../../support/server/user-steps.ts';
 
 const byType = new Map<string, ItemSchema<unknown>>(
   Object.values(schemas).map((schema) => [schema.type, schema as unknown as ItemSchema<unknown>]),
@@ -151,11 +152,17 @@ async function collectStoredItems(): Promise<Item[]> {
     ...(credentialValue ? [credentialValue] : []),
     ...(await collectHistoryItems()),
     await collectTemporaryChange(),
+    await collectUserStepRequest(),
   ];
 }
 async function collectTemporaryChange(): Promise<Item> {
   const { server, change } = await startWithStopgap();
   return (await server.ports.store.get(keys.temporaryChange(change.tenant, change.incident, change.id))) as Item;
+}
+async function collectUserStepRequest(): Promise<Item> {
+  const server = await startUserStepServer();
+  const { tenant, incident, id } = await server.openApprovalRequest();
+  return (await server.ports.store.get(keys.approvalRequest(tenant, incident, id))) as Item;
 }
 /** Records a change and a gap. The demo cluster is not recorded. */
 async function collectHistoryItems(): Promise<Item[]> {
