@@ -17,7 +17,7 @@ import { commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems } from '../platform/store/read.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
+import { anyRequest, createItem, schemas } from '../platform/store/schemas.ts';
 import { listFields } from './fields.ts';
 import { buildEnd, buildEntry, loadTemporaryChanges, type Origin } from './records.ts';
 import { scheduleReminder } from './reminders.ts';
@@ -61,11 +61,16 @@ async function loadFixes(store: Store, tenant: string, incident: string): Promis
   if (!proposals.some(({ plan }) => isTemporary(plan))) return [];
   const operations = (await loadIncidentOperations(store, tenant, incident)).map(({ value }) => value);
   const decisions = (await listItems(store, schemas.decision, partition, prefixes.decision)).map(({ value }) => value);
-  const approvals = decisions.filter(({ verdict }) => verdict === 'approved').sort(compareByTime);
+  const requests = await listItems(store, anyRequest, partition, prefixes.approvalRequest);
+  // Mendgate often sees a change before the user who has taken its steps reports them.
+  const takers = requests.flatMap(({ value }) =>
+    value.kind === 'user_steps' ? value.takenBy.map((taker) => ({ ...taker, planHash: value.planHash })) : [],
+  );
+  const involved = [...decisions.filter(({ verdict }) => verdict === 'approved'), ...takers].sort(compareByTime);
   return proposals.map((proposal) => {
     const applied = listSucceeded(proposal, operations);
-    const approval = approvals.findLast(({ planHash }) => planHash === proposal.planHash);
-    return { proposal, applied, owner: findRunner(applied.map(({ record }) => record)) ?? approval?.by };
+    const last = involved.findLast(({ planHash }) => planHash === proposal.planHash);
+    return { proposal, applied, owner: findRunner(applied.map(({ record }) => record)) ?? last?.by };
   });
 }
 

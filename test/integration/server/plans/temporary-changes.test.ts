@@ -246,12 +246,12 @@ describe('a fix of a Helm release', () => {
     expect(JSON.stringify([change, reminder, await server.log(change.incident)])).not.toContain('maple');
   });
 
-  test('belongs to the user who ran it', async () => {
+  test.each(['take', 'report'] as const)('belongs to the user who ran it, after a %s', async (action) => {
     const server = await startUserStepServer({ config: inAssistantMode });
     deployWithHelm(server);
     const request = await server.openApprovalRequest();
     await server.runSteps(request);
-    await server.report(request, 'bob');
+    await server[action](request, 'bob');
     expect(await untilListed(server)).toMatchObject({ owner: 'bob', resource: cart });
   });
 
