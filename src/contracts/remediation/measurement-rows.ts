@@ -31,6 +31,7 @@ const unmeasured: MeasurementCell = { is: 'unmeasured', text: 'not measured' };
 /** The words for each kind of indicator. What users notice is listed first. */
 const words: Record<Indicator['kind'], Record<'good' | 'bad', string>> = {
   requests: { good: 'no requests', bad: 'failing' },
+  traffic: { good: 'answering', bad: 'silent' },
   check: { good: 'passing', bad: 'failing' },
   availability: { good: 'healthy', bad: 'unhealthy' },
   metric: { good: 'normal', bad: 'abnormal' },

@@ -31,8 +31,11 @@ export const Indicator = z.strictObject({
   /** A noun phrase, such as "the logged requests to Deployment shop/web". */
   name: z.string(),
   resource: Resource.optional(),
-  /** A `trend`, such as the use of memory, has a period of its own, so only its latest measurement must be good. */
-  kind: z.enum(['availability', 'cause', 'requests', 'errors', 'metric', 'check', 'alert', 'trend']),
+  /**
+   * - A `trend`, such as the use of memory, has a period of its own, so only its latest measurement must be good.
+   * - `traffic` is unknown while routes are silent. That withholds a recovery, and hides no failure.
+   */
+  kind: z.enum(['availability', 'cause', 'requests', 'errors', 'metric', 'check', 'alert', 'trend', 'traffic']),
   /**
    * - `affected`: the plan or the fault can reach it.
    * - `control`: neither can, so its failure shows a disturbance.

@@ -7,6 +7,7 @@ import {
   isDraining,
   isFailing,
   isQuiet,
+  isUnreadable,
   listCourses,
   mayHaveShownFault,
 } from './course.ts';
@@ -36,7 +37,7 @@ export function assess(evidence: RecoveryEvidence): Assessment {
   const failing = listFailing(affected, evidence);
   const isOverdue = rollout.is === 'running' && rollout.waitedSeconds >= getDeadline(evidence);
 
-  const unread = affected.filter((course) => course.now === 'unknown' && mayHaveShownFault(course));
+  const unread = affected.filter((course) => isUnreadable(course) && mayHaveShownFault(course));
   if (unread.length > 0) return wait(unread, evidence);
   if (harmed.length + failing.length > 0) {
     const problems = describeProblems([...harmed, ...failing]);
@@ -46,7 +47,7 @@ export function assess(evidence: RecoveryEvidence): Assessment {
   }
   if (rollout.is === 'complete') return assessHealth(courses, evidence);
   const notGood = affected.filter(({ now }) => now !== 'good');
-  if (!isOverdue || notGood.some(({ now }) => now === 'unknown')) return wait(notGood, evidence);
+  if (!isOverdue || notGood.some(isUnreadable)) return wait(notGood, evidence);
   const problems = `the rollout has not ended in time, and ${describeProblems(notGood)}`;
   if (isDisturbed) return notVerified('disturbed', `${problems}. ${describeDisturbance(disturbance)}`);
   return { verdict: 'still_failing', reason: 'rollout', message: `Still failing: ${problems}.` };
@@ -79,7 +80,7 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
       : { verdict, message };
 
   // A source that never showed the fault cannot object by being unreadable, but its last failures still stand.
-  const objections = doubts.filter(({ now, spell }) => now !== 'unknown' || spell.length > 0);
+  const objections = doubts.filter((course) => !isUnreadable(course) || course.spell.length > 0);
   if (run && hasPassed(run) && objections.length === 0) return conclude('recovered', describeRecovery(run));
 
   // A leak that may return, but has not, is a reason to measure on. It is no failure.

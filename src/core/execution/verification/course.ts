@@ -86,6 +86,9 @@ export const wasGood = (course: Course): boolean => course.before.length > 0 && 
 export const mayHaveShownFault = (course: Course): boolean =>
   wasBad(course) || !selectBefore(course.indicator.measurements).some(isConclusive);
 
+/** Whether the source of an indicator cannot be read. That of a silent route can. */
+export const isUnreadable = ({ now, indicator }: Course): boolean => now === 'unknown' && indicator.kind !== 'traffic';
+
 /** Whether an indicator has failed for a minute, or keeps relapsing. */
 export const isFailing = (course: Course): boolean =>
   course.relapses >= maxRelapses || (sumSeconds(course.spell) >= getPatience(course) && !isDraining(course));

@@ -4,7 +4,7 @@ import { formatCount } from '../../../contracts/common/text.ts';
 import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
 import type { Disturbance } from './controls.ts';
-import type { Course } from './course.ts';
+import { type Course, isUnreadable } from './course.ts';
 import { getRemainingSeconds, hasPassed, type Run } from './rule.ts';
 import { getMeanValue, isBad, selectFailure, selectSince } from './timeline.ts';
 
@@ -14,8 +14,8 @@ const maxListed = 3;
 export function describeProblems(courses: readonly Course[]): string {
   // A source that is down gives all indicators of a reader the same long error, so only the first is described.
   const isNew = (course: Course) =>
-    course.now !== 'unknown' ||
-    course === courses.find(({ indicator, now }) => indicator.reader === course.indicator.reader && now === 'unknown');
+    !isUnreadable(course) ||
+    course === courses.find((other) => other.indicator.reader === course.indicator.reader && isUnreadable(other));
   // That an indicator has yet to be measured is worth saying only if nothing else is.
   const measured = courses.filter(({ indicator }) => selectSince(indicator.measurements, 0).length > 0);
   const problems = (measured.length > 0 ? measured : courses)

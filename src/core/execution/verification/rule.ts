@@ -7,7 +7,7 @@ import { hasUnusualFailures } from './slots.ts';
 import { isBad, listRuns, selectLastRun, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
 
 /** A fault that goes on pauses for as long as the rule asks once in this many times. */
-const odds = 100;
+export const odds = 100;
 /** After this long, a fix that only looks healthy is no longer measured. */
 export const maxConfirmSeconds = 3600;
 

@@ -36,12 +36,13 @@ import {
   type RouteSlot,
 } from './route-counts.ts';
 import { type RouteGroup, recordAnswers, toRoute } from './routes.ts';
+import { measureSilentRoutes, recordTraffic } from './silent-routes.ts';
 import { listReadyPods, listServiceNames, listWatched } from './workloads.ts';
 
 /** A sample can reach its source this much later than its step. */
 const maxDelaySeconds = 120;
-/** What is usual needs no detail. */
-const usualSlotSeconds = 600;
+/** What is usual needs only enough detail to show the pauses of a scheduled client. */
+const usualSlotSeconds = 60;
 /** Common steps divide this time, so that the last slot before the fix ends with it. */
 const alignmentSeconds = 60;
 
@@ -68,7 +69,15 @@ export async function readCounts(round: Round, relation: WatchedWorkload['relati
   // A source that has been removed must be missed, so its indicators are continued.
   const hasCounted = listOwnIndicators(round).length > 0;
   if (workloads.length === 0 || !(hasCounted || (await round.cluster.canCountRequests()))) return [];
-  return (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
+  const counted = (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
+  return [...counted, ...counted.flatMap((indicator) => listSilentRoutes(round, indicator))];
+}
+
+function listSilentRoutes(round: Round, { id, relation, resource, state }: Indicator): Indicator[] {
+  const traffic = Counter.safeParse(state).data?.baseline.traffic;
+  return traffic && resource && relation === 'affected'
+    ? measureSilentRoutes(round, traffic, { id: `routes of ${id}`, resource })
+    : [];
 }
 
 /** Says whether a workload's requests are counted, and whether slow answers count among those that failed. */
@@ -88,7 +97,9 @@ const findCounted = (all: readonly Counted[], { source, name }: Omit<Counted, 's
 
 async function readWorkload(round: Round, watched: WatchedWorkload): Promise<Indicator[]> {
   const { object, relation } = watched;
-  const previous = listOwnIndicators(round).filter(({ resource }) => resource && isSameObject(resource, object));
+  const previous = listOwnIndicators(round).filter(
+    ({ kind, resource }) => kind === 'requests' && resource && isSameObject(resource, object),
+  );
   const known = previous.filter(({ id }) => id !== getId(object));
   const [unread] = (known.length > 0 ? known : [{ measurements: [] }])
     .flatMap(({ measurements }) => getUnreadPeriod(round, measurements) ?? [])
@@ -162,13 +173,17 @@ function measureSince(
 ): Indicator[] {
   const { object, relation, checks, isServing } = workload;
   const { source, name } = counter;
-  const baseline = { ...counter.baseline, routes: recordAnswers(counter.baseline.routes, slots) };
+  const end = Math.max(period.from, ...new Set(slots.map(({ to }) => to)));
+  const baseline = {
+    ...counter.baseline,
+    routes: recordAnswers(counter.baseline.routes, slots),
+    traffic: recordTraffic(counter.baseline.traffic, slots, end),
+  };
   // A workload without ready pods has nothing to report. Its availability says whether that is bad.
   const describeSilence = (subject: string) => ({
     is: isServing ? ('unknown' as const) : ('pending' as const),
     message: `${subject} are no longer reported by source ${source}`,
   });
-  const end = Math.max(period.from, ...new Set(slots.map(({ to }) => to)));
   const step =
     getStep(slots) ?? findIndicator(round, getGroupId(workload, counter, getGroups(counter)[0]))?.stepSeconds;
   const isStale = period.to - end > (step ?? slotSeconds) + maxDelaySeconds;

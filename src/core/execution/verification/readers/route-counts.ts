@@ -5,6 +5,7 @@ import type { RequestSlot } from '../../../platform/ports/evidence-sources.ts';
 import { getSlowMilliseconds, getUsualShare, hasUnusualFailures, type RequestCount, usualQuantile } from '../slots.ts';
 import type { HealthChecks } from './health-checks.ts';
 import { findRoutes, getRouteGroup, maxRoutes, type RouteGroup, Routes } from './routes.ts';
+import { findRegularRoutes, RouteTraffic, selectUsualAnswers } from './silent-routes.ts';
 
 /** Fewer requests do not show how long an answer usually takes. */
 const minTimedRequests = 20;
@@ -23,6 +24,7 @@ export const RouteBaseline = z.object({
   slowSeconds: z.array(z.tuple([z.string(), z.number()])),
   failed: Usual,
   others: Usual,
+  traffic: RouteTraffic,
 });
 export type RouteBaseline = z.infer<typeof RouteBaseline>;
 
@@ -63,7 +65,9 @@ export function findBaseline(
     const seconds = sum(slots.map(({ from, to }) => to - from));
     return { usualShare: getUsualShare(add(slots)), usualRate: seconds && add(slots).total / seconds };
   }
-  return { routes, slowSeconds, failed: getUsual('failed'), others: getUsual('others') };
+  const isOfUsers = ({ route }: RouteSlot) => route !== '' && !checks.includes(route);
+  const traffic = findRegularRoutes(selectUsualAnswers(usual.filter(isOfUsers), before.filter(isOfUsers)));
+  return { routes, slowSeconds, failed: getUsual('failed'), others: getUsual('others'), traffic };
 }
 
 /** Returns the bound of the histogram from which a route's answers are far slower than in these slots, if it has one. */

@@ -7,8 +7,8 @@ import { getUsualShare, minFailures } from '../slots.ts';
 /** Limits the size of the stored record. */
 export const maxRoutes = 20;
 const maxRouteLength = 100;
-/** A route that had this part of the failures must answer after the fix, because a request that hangs is not counted. */
-const awaitedPart = 0.1;
+/** A route that had this many of the failures must answer after the fix, because a request that hangs is not counted. */
+const awaitedFrom = { part: 0.1, failures: 10 };
 /** A number, a UUID or a hash. */
 const idSegment = /(?<=\/)(?:\d+|[0-9a-f-]{16,})(?=\/|$)/gi;
 
@@ -52,9 +52,9 @@ export function findRoutes(before: ReadonlyMap<string, Count>, usual: ReadonlyMa
   const repeated = failing.filter(({ failed }) => failed >= minFailures);
   const candidates = (repeated.length > 0 ? repeated : failing).sort((a, b) => b.failed * b.share - a.failed * a.share);
   const mainShare = candidates[0]?.share ?? 0;
-  const awaitedFailures = Math.max(minFailures, awaitedPart * sum(failing.map(({ failed }) => failed)));
+  const awaitedFailures = Math.max(awaitedFrom.failures, awaitedFrom.part * sum(failing.map(({ failed }) => failed)));
   const failed = candidates.filter(({ share }) => share >= mainShare / 2).slice(0, maxRoutes);
-  const awaited = candidates.filter((item, index) => index === 0 || item.failed >= awaitedFailures);
+  const awaited = candidates.filter((item) => item.failed >= awaitedFailures);
   return {
     failed: failed.map(({ route }) => route),
     ignored: ignored.slice(0, maxRoutes),

@@ -93,11 +93,16 @@ test.for<[string, Traffic, string]>([
     'still_failing',
   ],
   ['has always failed', () => [1, 1], 'recovered'],
+  ['never failed, and hangs', (second) => [second < 0 ? 0.25 : 0, 0], 'unverified'],
+  ['never failed, and has hung since the fault', (second) => [second < -300 ? 0.25 : 0, 0], 'unverified'],
+  ['is rare', (second) => [second < 0 ? 0.02 : 0, 0], 'recovered'],
+  ['is requested every four minutes', (second) => [second < 0 && second % 240 === 0 ? 100 : 0, 0], 'recovered'],
 ])('the verdict if a second route %s', async ([, second, verdict]) => {
   const countRequests = createRequestCounter((from, to) => [
     { route: '/cart', ...countSeconds(from - fixSecond, to - fixSecond, (at) => [50, Number(at > -300 && at < 0)]) },
     { route: '/pay', ...countSeconds(from - fixSecond, to - fixSecond, second) },
   ]);
   const state = { ready: 2, source: { countRequests } };
-  expect(await runToVerdict(() => state, { before: state })).toMatchObject({ verdict });
+  const message = expect.stringContaining(verdict === 'unverified' ? '/pay' : '');
+  expect(await runToVerdict(() => state, { before: state })).toMatchObject({ verdict, message });
 });

@@ -118,7 +118,7 @@ describe('the routes that failed', () => {
   ])('are not confirmed by %s while real requests hang', async (_, logs) => {
     expect(await measure(logs)).toMatchObject({
       verdict: 'unverified',
-      message: 'Not verified: Deployment shop/cart no longer logs the requests that it received before the fix.',
+      message: expect.stringMatching(/^Not verified: Deployment shop\/cart no longer logs the requests to (POST )?\//),
     });
   });
 
@@ -155,6 +155,54 @@ describe('the routes that failed', () => {
       message: expect.stringMatching(/shop\/cart answered all of its last \d+ requests with the status 404\.$/),
     });
   });
+});
+
+describe('a route that had not failed', () => {
+  const withCart = (other: Log, after = silent): Logs => ({
+    before: join(requests(502), other),
+    after: join(requests(200), after),
+  });
+  const checkout = every(4, nginx(200, '/checkout'));
+  const named: Log = (second) => [
+    nginx(200, `/users/${`${second}`.replace(/./g, (c) => 'xghijklmnop'.charAt(+c + 1))}`),
+  ];
+
+  test.each<[string, Logs, string]>([
+    ['hangs since the fix', withCart(checkout), '/checkout'],
+    ['has six requests a minute, and hangs', withCart(every(10, nginx(200, '/pay/12'))), '/pay/*'],
+    [
+      'answers once more, and then hangs',
+      withCart(checkout, (second) => (second < 20 ? checkout(second) : [])),
+      '/checkout',
+    ],
+    ['has hung since the fault', { ...withCart(silent), usual: join(requests(200), checkout) }, '/checkout'],
+    ['has names in its path, and hangs', withCart(named), '/users/**'],
+  ])('withholds the recovery, and is named, if it %s', async (_, logs, route) => {
+    expect(await measure(logs)).toMatchObject({
+      verdict: 'unverified',
+      message: expect.stringContaining(`Deployment shop/cart has answered no request to ${route} for`),
+    });
+  });
+
+  const batch: Log = (second) => Array(second % 200 === 0 ? 50 : 0).fill(nginx(200, '/sync'));
+  test.each<[string, Logs]>([
+    ['goes on answering', withCart(checkout, checkout)],
+    ['is rare', withCart(every(45, nginx(200, '/report')))],
+    ['is requested in bursts', withCart(batch)],
+    ['was requested only during the incident', { ...withCart(checkout), usual: requests(200) }],
+    ['was only rejected', withCart(every(2, nginx(404, '/wp-admin')))],
+  ])('does not delay the recovery if it %s', async (_, logs) => {
+    expect(await measure(logs)).toMatchObject({ verdict: 'recovered', seconds: 70 });
+  });
+
+  test('hides no failure by its silence', async () => {
+    expect(await measure({ ...withCart(checkout), after: requests(502) })).toMatchObject({ verdict: 'still_failing' });
+  });
+});
+
+test('a rare route that had failed does not delay the recovery', async () => {
+  const before = every(20, nginx(502), every(80, nginx(502, '/report')));
+  expect(await measure({ before, after: requests(200) })).toMatchObject({ verdict: 'recovered' });
 });
 
 describe('a slow answer', () => {

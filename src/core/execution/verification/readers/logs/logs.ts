@@ -17,16 +17,22 @@ import {
   toUnreadable,
 } from '../round.ts';
 import type { RouteGroup } from '../routes.ts';
+import { measureSilentRoutes, RouteTraffic } from '../silent-routes.ts';
 import { listDiagnosedErrors, listWatched } from '../workloads.ts';
 import { buildErrorBaseline, ErrorBaseline, measureError, measureOtherErrors } from './errors.ts';
 import { type Log, type LogReading, readLogEvents } from './events.ts';
 import { buildRequestBaseline, measureLoggedRequests, RequestBaseline, recordLoggedAnswers } from './requests.ts';
+import { findLoggedTraffic, recordLoggedTraffic } from './traffic.ts';
 
 /** What a workload's log is compared with after a fix. */
-const LogBaseline = z.object({ requests: RequestBaseline, errors: ErrorBaseline });
+const LogBaseline = z.object({ requests: RequestBaseline, errors: ErrorBaseline, traffic: RouteTraffic });
 type LogBaseline = z.infer<typeof LogBaseline>;
 
-const emptyBaseline: LogBaseline = { requests: buildRequestBaseline([], []), errors: { watched: [], ignored: [] } };
+const emptyBaseline: LogBaseline = {
+  requests: buildRequestBaseline([], []),
+  errors: { watched: [], ignored: [] },
+  traffic: { routes: [], readUntil: 0 },
+};
 
 /** An indicator, and how a log continues its measurements. */
 interface LogIndicator {
@@ -75,7 +81,11 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
   const after = unread && baseline ? await readLogEvents(round, object, unread) : before;
   const state =
     baseline && unread && after?.is === 'read'
-      ? { ...baseline, requests: recordLoggedAnswers(baseline.requests, after) }
+      ? {
+          ...baseline,
+          requests: recordLoggedAnswers(baseline.requests, after),
+          traffic: recordLoggedTraffic(baseline.traffic, after),
+        }
       : baseline;
   const timelines = defineIndicators(round, workload, state).map((indicator, index) => {
     const measurements = earlier[index] ?? [];
@@ -87,10 +97,15 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
   // A log that Mendgate was never allowed to read is not one of its sources.
   const wasRead = timelines.some(({ measurements }) => sumTotals(measurements) > 0);
   if (after?.is === 'not_allowed' && !wasRead && !wasRevoked(round, workload, after.reason)) return [];
-  return timelines.map(({ definition, measurements, mayBeNoise }) => ({
-    indicator: recordPeriods(round, definition, measurements),
-    mayBeNoise,
-  }));
+  const routes = { id: `logged routes ${toTargetKey(object)}`, resource: object };
+  const silent = state && workload.relation === 'affected' ? measureSilentRoutes(round, state.traffic, routes) : [];
+  return [
+    ...timelines.map(({ definition, measurements, mayBeNoise }) => ({
+      indicator: recordPeriods(round, definition, measurements),
+      mayBeNoise,
+    })),
+    ...silent.map((indicator) => ({ indicator, mayBeNoise: false })),
+  ];
 }
 
 /** Whether the diagnosis could still read logs in the namespace of a workload whose log is now forbidden. */
@@ -118,7 +133,8 @@ async function readBaseline(round: Round, workload: Resource): Promise<{ baselin
   const logs = readings.filter((item) => item.is === 'read');
   const hasMeasures = logs.some(({ events }) => events.some(({ error, request }) => error ?? request));
   const earlier = hasMeasures ? await readLogEvents(round, workload, usual) : undefined;
-  const usualEvents = earlier?.is === 'read' ? earlier.events : [];
+  const usualLog = earlier?.is === 'read' ? earlier : undefined;
+  const usualEvents = usualLog?.events ?? [];
   const quotes = {
     plan: round.proposal.plan.evidence.flatMap(({ ref, message }) => (ref?.type === 'log' ? message : [])),
     diagnosis: (await listDiagnosedErrors(round)).flatMap(({ resource, example }) =>
@@ -127,7 +143,8 @@ async function readBaseline(round: Round, workload: Resource): Promise<{ baselin
   };
   // Only what fails just before the fix can show its effect.
   const requests = buildRequestBaseline(log.events, usualEvents);
-  return { baseline: { requests, errors: buildErrorBaseline(logs, usualEvents, quotes) }, log };
+  const errors = buildErrorBaseline(logs, usualEvents, quotes);
+  return { baseline: { requests, errors, traffic: findLoggedTraffic(usualLog, log) }, log };
 }
 
 function defineIndicators(

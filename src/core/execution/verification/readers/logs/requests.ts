@@ -38,7 +38,8 @@ const rejection = { rise: 0.5, max: 0.9 };
 
 const listRequests = (events: readonly LogEvent[]): LoggedRequest[] => events.flatMap(({ request }) => request ?? []);
 const isAbandoned = ({ status }: LoggedRequest): boolean => status === clientClosedStatus;
-const isRejected = (request: LoggedRequest): boolean =>
+/** Whether the workload refused a request as the client's mistake. */
+export const isRejected = (request: LoggedRequest): boolean =>
   request.status >= 400 && request.status < 500 && !isAbandoned(request);
 const getRejectedShare = (requests: readonly LoggedRequest[]): number =>
   requests.filter(isRejected).length / Math.max(1, requests.length);
@@ -69,7 +70,7 @@ export function buildRequestBaseline(events: readonly LogEvent[], usualEvents: r
   const selected = select(requests, routes, 'failed');
   return {
     routes,
-    ...(routes.failed.length > 0 && selected.length < requests.length && { routesLabel: formatRoutes(routes) }),
+    ...(routes.failed.length > 0 && selected.length < requests.length && { routesLabel: formatRoutes(routes.failed) }),
     ...(maxMilliseconds && { maxMilliseconds }),
     ...(usual.length > 0 && { usualShares: { failed: getShare('failed'), others: getShare('others') } }),
     maxRejectedShare: getMaxRejectedShare(selected, select(usual, routes, 'failed')),
@@ -118,9 +119,12 @@ function chooseDepth(failures: readonly LoggedRequest[]): number {
   return depth;
 }
 
-function formatRoutes({ failed }: Routes): string {
-  const paths = [...new Set(failed.map((key) => key.slice(key.indexOf(' ') + 1).replace(/\/0(?=\/|$)/g, '/*')))];
-  const main = truncateText(paths[0] ?? '/', 80);
+/** Formats a path, whose IDs have been replaced, and its method. */
+export const formatLoggedRoute = (route: string): string => truncateText(route.replace(/\/0(?=\/|$)/g, '/*'), 80);
+
+function formatRoutes(keys: readonly string[]): string {
+  const paths = [...new Set(keys.map((key) => formatLoggedRoute(key.slice(key.indexOf(' ') + 1))))];
+  const [main = '/'] = paths;
   return paths.length > 1 ? `${main} and ${formatCount(paths.length - 1, 'other path')}` : main;
 }
 
@@ -153,10 +157,12 @@ export function measureLoggedRequests(
     return { ...slot, ...(isWaiting && counted.failed === 0 ? { total: 0, failed: 0 } : counted) };
   });
   const abandonedShare = requests.filter(isAbandoned).length / Math.max(1, requests.length);
+  const silent = isWaiting ? routes.awaited : routes.failed;
+  const target = silent.length > 0 ? ` to ${formatRoutes(silent)}` : '';
   return measureRequests(earlier, counts, {
     usualShare: usualShares?.[group] ?? Math.min(defaultAbandonedShare, abandonedShare),
     silence: label
-      ? { is: 'unknown', message: `${label} no longer logs the requests that it received before the fix` }
+      ? { is: 'unknown', message: `${label} no longer logs the requests${target} that it received before the fix` }
       : undefined,
   });
 }
