@@ -39,7 +39,7 @@ export const Indicator = z.strictObject({
   /**
    * - `affected`: the plan or the fault can reach it.
    * - `control`: neither can, so its failure shows a disturbance.
-   * - `neighbor`: they might, so it is a control that must also be good for a recovery.
+   * - `neighbor`: they might, so it must be good for a recovery, but its failure shows neither a disturbance nor that the fix has failed.
    * - `other_fault`: it fails for a reason that the plan is not for.
    */
   relation: z.enum(['affected', 'control', 'neighbor', 'other_fault']),
@@ -62,6 +62,9 @@ export const Indicator = z.strictObject({
 });
 export type Indicator = z.infer<typeof Indicator>;
 
+/** The ID of the indicator for the requests that Mendgate itself sends. */
+export const ownRequestsId = 'own requests';
+
 /** How far a fix has taken effect. */
 export const Rollout = z.strictObject({
   /** `stalled`: its pods or checks fail, and nothing progresses. `failed`: new pods, tasks or Jobs crash. */
@@ -81,6 +84,8 @@ export const Rollout = z.strictObject({
   crashedSeconds: z.number().optional(),
   /** The sum of the workloads' generations, which rises when one is scaled or changed. */
   generation: z.number().optional(),
+  /** When pods of the service were starting after the rollout, for a reason that says nothing about the fix. Oldest first. */
+  restarts: z.array(Measurement.pick({ from: true, to: true })).optional(),
 });
 export type Rollout = z.infer<typeof Rollout>;
 

@@ -8,8 +8,10 @@ import {
   isFailing,
   isQuiet,
   isUnreadable,
+  isUnsteady,
   listCourses,
   mayHaveShownFault,
+  selectUnsettled,
 } from './course.ts';
 import { listHarmed } from './harm.ts';
 import {
@@ -88,9 +90,11 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
   const problems = doubts.filter((course) => !trends.includes(course));
   if (problems.length > 0 || rollout.waitedSeconds < settings.stabilityWindowSeconds) return wait(problems, evidence);
   const canStillPass = (run !== undefined || trends.length > 0) && rollout.waitedSeconds < maxConfirmSeconds;
-  const message = run || trends[0] ? describeProgress(run, trends, canStillPass) : describeMissingWork(affected);
+  const remaining = run && trends.length === 0 ? getRemainingSeconds(run) : Infinity;
+  const expectedSeconds =
+    rollout.waitedSeconds + remaining <= maxConfirmSeconds ? toWholeSeconds(remaining) : undefined;
+  const message = run || trends[0] ? describeProgress(run, trends, expectedSeconds) : describeMissingWork(affected);
   if (!canStillPass) return conclude('looks_healthy', message);
-  const expectedSeconds = run && trends.length === 0 ? toWholeSeconds(getRemainingSeconds(run)) : undefined;
   return { verdict: 'looks_healthy', reason: 'confirming', message, expectedSeconds };
 }
 
@@ -99,30 +103,41 @@ function wait(problems: readonly Course[], evidence: RecoveryEvidence): Assessme
   const { rollout, settings } = evidence;
   const lost = problems.filter((course) => course.now === 'unknown' && getStateSeconds(course) >= lostSeconds);
   if (lost.length > 0) return notVerified('unreadable', describeProblems(lost));
+  const window = settings.stabilityWindowSeconds;
+  const getWaitedSeconds = (course: Course) =>
+    isUnsteady(course, window) ? sumSeconds(selectUnsettled(course, window)) : getStateSeconds(course);
   const isStuck = (course: Course) =>
-    !isDraining(course) && getStateSeconds(course) >= getDeadline(evidence) + (course.indicator.lagSeconds ?? 0);
-  const limit = maxConfirmSeconds + settings.stabilityWindowSeconds + getDeadline(evidence);
-  if (rollout.waitedSeconds >= limit || (rollout.is === 'complete' && problems.some(isStuck)))
-    return notVerified('overdue', describeProblems(problems));
+    !isDraining(course) && getWaitedSeconds(course) >= getDeadline(evidence) + (course.indicator.lagSeconds ?? 0);
+  const limit = maxConfirmSeconds + window + getDeadline(evidence);
+  // An affected indicator that is bad soon gives a verdict by itself.
+  const isDecisive = (course: Course) =>
+    course.indicator.relation === 'affected' && course.now === 'bad' && !isDraining(course);
+  const isOverdue = rollout.is === 'complete' && problems.some(isStuck) && !problems.some(isDecisive);
+  if (isOverdue || rollout.waitedSeconds >= limit) return notVerified('overdue', describeProblems(problems));
 
   if (rollout.is !== 'complete') return { verdict: 'pending', reason: 'rollout', message: describeWait(problems) };
   const areAlerts = problems.length > 0 && problems.every(({ indicator }) => indicator.kind === 'alert');
-  const expectedSeconds = toWholeSeconds(Math.max(...listWaits(problems, evidence)));
+  const expectedSeconds = toWholeSeconds(
+    Math.max(window - rollout.waitedSeconds, ...problems.map((course) => estimateWait(course, evidence))),
+  );
   return {
     verdict: 'pending',
-    reason: areAlerts && rollout.waitedSeconds >= settings.stabilityWindowSeconds ? 'alert' : 'window',
+    reason: areAlerts && rollout.waitedSeconds >= window ? 'alert' : 'window',
     message: describeWait(problems, expectedSeconds),
     expectedSeconds,
   };
 }
 
-/** Lists how many more seconds each problem takes to clear at best. An alert can resolve at any moment. */
-function listWaits(problems: readonly Course[], { rollout, settings }: RecoveryEvidence): number[] {
-  const waits = problems.map(({ indicator: { kind, lagSeconds = 0 }, counted }) => {
-    if (counted.length === 0) return kind === 'alert' ? 0 : lagSeconds - rollout.waitedSeconds;
-    return settings.stabilityWindowSeconds - sumSeconds(selectLastRun(counted, 'good'));
-  });
-  return [settings.stabilityWindowSeconds - rollout.waitedSeconds, ...waits];
+/** Returns the seconds until a problem has cleared. They are infinite unless only time has to pass for that. */
+function estimateWait(course: Course, { rollout: { waitedSeconds }, settings }: RecoveryEvidence): number {
+  const { indicator, after, counted, now } = course;
+  const { kind, lagSeconds = 0 } = indicator;
+  const window = settings.stabilityWindowSeconds;
+  if (now === 'good')
+    return isUnsteady(course, window) ? Infinity : window - sumSeconds(selectLastRun(counted, 'good'));
+  if (kind === 'metric' && now !== 'unknown' && waitedSeconds < lagSeconds) return lagSeconds - waitedSeconds;
+  // A source has its first slot only after a while.
+  return after.length === 0 && waitedSeconds < window ? 0 : Infinity;
 }
 
 const toWholeSeconds = (seconds: number): number | undefined =>

@@ -1,10 +1,14 @@
 // A failure of something that neither the fault nor the plan can reach shows a disturbance.
-import type { Indicator, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import { getChanceOfRise } from './significance.ts';
 import { minFailures } from './slots.ts';
-import { isBad, selectSince, sumFailures } from './timeline.ts';
+import { count, isBad, selectBefore, selectLastRun, selectSince, sumFailures } from './timeline.ts';
 
 /** What a disturbance has broken can take this long to come back, as a pod does that waits to restart. */
 export const lingeringSeconds = 240;
+
+/** A control that also failed before the fix has changed if chance explains the rise less often than this. */
+const riseChance = 0.001;
 
 /** The latest failure of a control. */
 export interface Disturbance {
@@ -26,10 +30,20 @@ export const isLingering = ({ endedAt }: Disturbance, { elapsedSeconds }: Recove
 /** Whether a control has failed since the plan started. */
 export const wasDisturbed = (evidence: RecoveryEvidence): boolean => findDisturbance(evidence) !== undefined;
 
-/** A control that was never good has a problem of its own. Its usual share also makes a slot bad now and then. */
+/** A control must have changed. One that fails as it did before the fix has a problem of its own. */
 function showsDisturbance({ relation, kind, measurements }: Indicator): boolean {
-  if (relation !== 'control' && relation !== 'neighbor') return false;
-  const bad = selectSince(measurements, 0).filter(isBad);
-  const isStray = kind === 'requests' && Math.round(sumFailures(bad)) < minFailures;
-  return bad.length > 0 && !isStray && measurements.some(({ is, total }) => is === 'good' && total !== 0);
+  if (relation !== 'control') return false;
+  const [before, bad] = [selectBefore(measurements), selectSince(measurements, 0).filter(isBad)];
+  if (bad.length === 0 || !measurements.some(({ is, total }) => is === 'good' && total !== 0)) return false;
+  if (kind !== 'requests') return !before.some(isBad);
+  // Its usual share makes a slot bad now and then.
+  if (Math.round(sumFailures(bad)) < minFailures) return false;
+  if (!before.some(isBad) || hasJustBegun(before)) return true;
+  return getChanceOfRise(count(before.filter(isBad)), count(bad)) < riseChance;
+}
+
+/** Whether a control was good until one spell of failures that goes on at the fix. */
+function hasJustBegun(before: readonly Measurement[]): boolean {
+  const spell = selectLastRun(before, 'bad');
+  return spell.length < before.length && spell.length === before.filter(isBad).length;
 }

@@ -1,5 +1,12 @@
 // What one indicator showed before a fix, and what it has shown since. The terms are the same for every source.
-import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import {
+  type Indicator,
+  type Measurement,
+  ownRequestsId,
+  type RecoveryEvidence,
+  type Rollout,
+} from '../../../contracts/remediation/verification.ts';
+import { slotSeconds } from './slots.ts';
 import { isBad, isConclusive, listRuns, selectBefore, selectLastRun, selectSince, sumSeconds } from './timeline.ts';
 
 /** An indicator is failing once it has been bad for this long. */
@@ -41,10 +48,42 @@ export function listCourses(evidence: RecoveryEvidence, since = 0): Course[] {
   const courses = evidence.indicators.map((indicator) => getCourse(indicator, evidence, since));
   const isOutranked = ({ indicator: { outrankedBy } }: Course) =>
     courses.some(({ indicator, now }) => indicator.id === outrankedBy && (now === 'good' || now === 'bad'));
-  return courses.filter((course) => !isOutranked(course));
+  // Mendgate's own requests take another path than those of users, so they cannot outweigh what those show.
+  const isOverruled = (course: Course) =>
+    isOwnRequests(course) &&
+    (isFailing(course) || !isQuiet(course, evidence.settings.stabilityWindowSeconds)) &&
+    courses.some((other) => other !== course && showsWorkingFix(other));
+  return courses.filter((course) => !isOutranked(course) && !isOverruled(course));
 }
 
-function getCourse(indicator: Indicator, { rollout, releases = [] }: RecoveryEvidence, since: number): Course {
+/** Whether an indicator measures the requests that Mendgate itself sends. */
+export const isOwnRequests = ({ indicator }: Course): boolean => indicator.id === ownRequestsId;
+
+function showsWorkingFix(course: Course): boolean {
+  const { indicator, after, now } = course;
+  const succeeds = now === 'good' && selectSlots(after, indicator).at(-1)?.is === 'good';
+  return indicator.relation === 'affected' && indicator.isWork === true && succeeds && mayHaveShownFault(course);
+}
+
+/** Makes the failures pending that a restart explains. They still interrupt a run of good slots. */
+function excuseRestarts(indicator: Indicator, { restarts = [] }: Rollout): Indicator {
+  const { relation, kind, stepSeconds = 0, lagSeconds = 0 } = indicator;
+  if (relation !== 'affected') return indicator;
+  const margin = Math.max(slotSeconds, stepSeconds);
+  const lag = kind === 'metric' || kind === 'alert' ? lagSeconds : 0;
+  const excuse = (item: Measurement): Measurement =>
+    isBad(item) ? { from: item.from, to: item.to, is: 'pending', message: 'pods of the service are restarting' } : item;
+  let { measurements } = indicator;
+  for (const restart of restarts) {
+    const [from, to] = [Math.max(0, restart.from - margin), restart.to + margin + lag];
+    const during = selectBefore(selectSince(measurements, from), to).map(excuse);
+    measurements = [...selectBefore(measurements, from), ...during, ...selectSince(measurements, to)];
+  }
+  return { ...indicator, measurements };
+}
+
+function getCourse(measured: Indicator, { rollout, releases = [] }: RecoveryEvidence, since: number): Course {
+  const indicator = excuseRestarts(measured, rollout);
   const { measurements, lagSeconds = 0 } = indicator;
   const { effectAt = Infinity } = rollout;
   const after = selectSince(measurements, effectAt);
@@ -114,6 +153,23 @@ export function isQuiet({ indicator, counted, now }: Course, seconds: number): b
   if (now !== 'good' || indicator.kind === 'trend') return now === 'good';
   const run = selectLastRun(counted, 'good');
   return run.length === counted.length || sumSeconds(run) >= seconds;
+}
+
+/** Whether an indicator has been good only between repeated interruptions, so that its next minute promises nothing. */
+export function isUnsteady(course: Course, seconds: number): boolean {
+  const unsettled = selectUnsettled(course, seconds);
+  const [earlier, last] = unsettled.slice(-2);
+  // If it changes between any two checks, its good moments are merged into one pending period.
+  const keepsChanging = earlier?.is === 'pending' && earlier.to === last?.to && sumSeconds([earlier]) > seconds;
+  return keepsChanging || listRuns(unsettled, 'good').length > 2;
+}
+
+/** Selects the measurements since an indicator was last good for `seconds`, or else since the fix took effect. */
+export function selectUnsettled({ after }: Course, seconds: number): Measurement[] {
+  const end = listRuns(after, 'good')
+    .findLast((run) => sumSeconds(run) >= seconds)
+    ?.at(-1);
+  return after.slice(end ? after.indexOf(end) + 1 : 0);
 }
 
 /** Returns for how many observed seconds an indicator has been in its present state. */

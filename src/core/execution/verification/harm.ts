@@ -2,8 +2,8 @@
 
 import type { Measurement, Rollout } from '../../../contracts/remediation/verification.ts';
 import { type Course, extendToSlots, wasGood } from './course.ts';
-import { type Count, getChanceOfRise } from './significance.ts';
-import { isBad, selectFailure, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
+import { getChanceOfRise } from './significance.ts';
+import { count, isBad, selectFailure, sumFailures, sumSeconds } from './timeline.ts';
 
 /** The periods that are compared last this long, so that the few failures of a rollout are no harm. */
 const harmSeconds = 40;
@@ -57,8 +57,3 @@ function selectPeriod(slots: readonly Measurement[], index: number): Measurement
     else start--;
   return slots.slice(start, end);
 }
-
-const count = (timeline: readonly Measurement[]): Count => ({
-  total: sumTotals(timeline),
-  failed: sumFailures(timeline),
-});

@@ -5,7 +5,7 @@ import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
 import type { Disturbance } from './controls.ts';
 import { type Course, isUnreadable } from './course.ts';
-import { getRemainingSeconds, hasPassed, type Run } from './rule.ts';
+import { hasPassed, type Run } from './rule.ts';
 import { getMeanValue, isBad, selectFailure, selectSince } from './timeline.ts';
 
 const maxListed = 3;
@@ -87,7 +87,7 @@ export function describeMissingWork(affected: readonly Course[]): string {
  * @param run - The indicator of work that is closest to passing, if any showed the fault.
  * @param trends - The leaks and similar faults that could still return.
  */
-export function describeProgress(run: Run | undefined, trends: readonly Course[], measuresOn: boolean): string {
+export function describeProgress(run: Run | undefined, trends: readonly Course[], expectedSeconds?: number): string {
   if (run === undefined || hasPassed(run))
     return `${healthy} It is too early to confirm a recovery, because ${describeProblems(trends)}.`;
   const { course, seconds, requests, requiredSeconds, requiredRequests } = run;
@@ -95,7 +95,6 @@ export function describeProgress(run: Run | undefined, trends: readonly Course[]
     requests < requiredRequests
       ? `${formatCount(requiredRequests, 'good request')} in a row, and ${course.indicator.name} have had ${Math.round(requests)}`
       : `${formatDuration(requiredSeconds)} without a failure in ${course.indicator.name}, and ${formatDuration(seconds)} have passed`;
-  const remaining = getRemainingSeconds(run);
-  const expected = measuresOn && Number.isFinite(remaining) ? ` That is expected in ${formatDuration(remaining)}.` : '';
+  const expected = expectedSeconds ? ` That is expected in ${formatDuration(expectedSeconds)}.` : '';
   return `${healthy} To confirm a recovery, Mendgate needs ${need}.${expected}`;
 }

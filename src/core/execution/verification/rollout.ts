@@ -1,6 +1,6 @@
 // A fix is judged only once it has taken effect. This follows its targets until then.
 import type { Rollout } from '../../../contracts/remediation/verification.ts';
-import { type Round, toElapsed } from './readers/round.ts';
+import { type Period, type Round, toElapsed } from './readers/round.ts';
 import type { TargetState } from './readers/target-state.ts';
 import { roundTime } from './timeline.ts';
 
@@ -8,16 +8,25 @@ import { roundTime } from './timeline.ts';
 const stallSeconds = 75;
 /** An autoscaler or a reloader reacts to a fix within this time, and its rollout is part of the fix. */
 const reactionSeconds = 120;
+/** Limits the size of the stored record. */
+const maxRestarts = 20;
 
 /** Updates a rollout with the present state of all of the plan's targets. */
 export function advanceRollout(previous: Rollout, state: TargetState, round: Round): Rollout {
   const { elapsedSeconds: now, observedSeconds, settings } = round;
   const generation = state.generation ?? previous.generation;
-  const waited = { ...previous, generation, waitedSeconds: roundTime(previous.waitedSeconds + observedSeconds) };
+  const restarts = mergePeriods([...(previous.restarts ?? []), ...(state.restartPeriods ?? [])]).slice(-maxRestarts);
+  const waited = {
+    ...previous,
+    generation,
+    waitedSeconds: roundTime(previous.waitedSeconds + observedSeconds),
+    ...(restarts.length > 0 && { restarts }),
+  };
   if (state.is === 'unknown') return { ...waited, generation: previous.generation };
   const deadlineSeconds = state.progressDeadlineSeconds;
   // The time in which new pods are only being created is part of any rollout, and says nothing about the fix.
   const errorAt = previous.errorAt ?? roundTime(now - observedSeconds);
+  if (state.is === 'failed' && state.restartPeriods?.some(({ to }) => to >= now)) return waited;
   if (state.is === 'failed') return { ...waited, is: 'failed', effectAt: previous.effectAt ?? errorAt };
 
   const hasArrived = state.is === 'passed' || state.followsPods === true;
@@ -42,6 +51,16 @@ export function advanceRollout(previous: Rollout, state: TargetState, round: Rou
   if (failedSeconds >= stallSeconds || (state.hasError && isOverdue))
     return { ...current, is: 'stalled', effectAt: failingSince };
   return { ...current, is: 'running', effectAt: state.isServing ? (previous.effectAt ?? now) : undefined };
+}
+
+function mergePeriods(periods: readonly Period[]): Period[] {
+  const merged: Period[] = [];
+  for (const { from, to } of periods.toSorted((a, b) => a.from - b.from)) {
+    const last = merged.at(-1);
+    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
+    else merged.push({ from, to });
+  }
+  return merged;
 }
 
 /** Only a new maximum counts, so that a flapping target cannot postpone the deadline forever. */

@@ -2,6 +2,7 @@
 import { sum } from 'simple-statistics';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
+import type { Count } from './significance.ts';
 
 type Timeline = readonly Measurement[];
 
@@ -28,6 +29,9 @@ export const sumTotals = (timeline: Timeline): number => sum(timeline.map(({ tot
 /** Adds up the requests that failed. */
 export const sumFailures = (timeline: Timeline): number =>
   sum(timeline.map(({ total = 0, value = 0 }) => total * value));
+
+/** Counts the requests, and those that failed. */
+export const count = (timeline: Timeline): Count => ({ total: sumTotals(timeline), failed: sumFailures(timeline) });
 
 /** Returns the mean of the values, weighted by their counts if they have any. */
 export function getMeanValue(timeline: Timeline): number | undefined {

@@ -28,6 +28,7 @@ import {
   toElapsed,
   toUnreadable,
 } from './round.ts';
+import { findSucceedingRequests } from './work.ts';
 import { listReadyPods, listWatched } from './workloads.ts';
 
 /** The usual value is recorded once, because a long outage would become the baseline. */
@@ -79,9 +80,25 @@ export async function readMetrics(round: Round): Promise<Indicator[]> {
       indicators.push(recordSample(round, definition, toUnreadable(name, gap)));
     }
     for (const state of new Map([...found, ...known].map((item) => [item.name, item])).values())
-      if (!isReplaced(state)) indicators.push(await readMetric(round, object, state));
+      if (!isReplaced(state))
+        indicators.push({
+          ...(await readMetric(round, object, state)),
+          outrankedBy: findFasterWork(round, object, state),
+        });
   }
   return indicators;
+}
+
+/**
+ * While a series of errors still includes the time before the fix, the workload's own requests tell more. A latency
+ * and a success rate are waited for, because they can show what the requests in the logs of two pods do not.
+ */
+function findFasterWork({ indicators, elapsedSeconds, rollout }: Round, object: Resource, { name }: State) {
+  const isLagging = elapsedSeconds < (rollout.effectAt ?? 0) + seriesLagSeconds;
+  const own = indicators.filter(({ resource }) => resource && isSameObject(resource, object));
+  return isLagging && (name === 'http_client_errors' || name === 'log_error_lines')
+    ? findSucceedingRequests(own)?.id
+    : undefined;
 }
 
 const findMetrics = (round: Round, object: Resource, withDegraded: boolean) =>

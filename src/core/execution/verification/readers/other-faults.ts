@@ -1,12 +1,12 @@
 // Finds the faults that go on and that a plan is not for. Such a fault need not have an alert or a plan.
 
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { splitFindings } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { Indicator, Verification } from '../../../../contracts/remediation/verification.ts';
 import { getFailingSeconds } from '../../../diagnosis/graph/chronic.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { findDependencyPath } from '../../../evidence/graph/dependency-path.ts';
 import { getServingObject, listServingWorkloads } from '../../../evidence/metrics/serving-workloads.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -16,12 +16,11 @@ import { schemas } from '../../../platform/store/schemas.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 import type { CheckContext } from '../context.ts';
 import { getPlanScope } from './kubernetes/plan-scope.ts';
+import { listReplacements } from './kubernetes/restarts.ts';
 import { listAffected, listPlanObjects } from './kubernetes/subjects.ts';
 import { type Definition, findIndicator, inspect, type Round, recordSample } from './round.ts';
-import { hasReadyPods, listWatched } from './workloads.ts';
+import { hasReadyPods, isChronic, listWatched } from './workloads.ts';
 
-/** A problem that began this long before an incident is not part of the same outage. */
-export const maxLeadSeconds = 3600;
 const applicationLabels = ['app.kubernetes.io/instance', 'app.kubernetes.io/part-of'];
 
 /** Describes another incident that is part of the same outage, if there is one. */
@@ -41,8 +40,9 @@ export async function readOtherFaults(
   };
   // Another fault keeps an incident from recovering, but does not explain why the plan's own pods crash.
   if (round.rollout.is !== 'complete') return [];
-  const message = known ?? (await findRemainingFault(round)) ?? (await findOtherOutage?.());
-  if (message !== undefined) return [recordSample(round, definition, { is: 'bad', message })];
+  const resource = await findRemainingFault(round);
+  const message = known ?? (resource && `${formatResource(resource)} still fails`) ?? (await findOtherOutage?.());
+  if (message !== undefined) return [recordSample(round, { ...definition, resource }, { is: 'bad', message })];
   return findIndicator(round, definition.id) ? [recordSample(round, definition, { is: 'good' })] : [];
 }
 
@@ -88,23 +88,25 @@ const isPartOf = ({ kind, namespace, name }: Resource, workload: Resource): bool
   namespace === workload.namespace &&
   (name === workload.name || (kind === 'Pod' && name.startsWith(`${workload.name}-`)));
 
-/** Describes a workload of the incident's application that has begun to fail recently, and that the plan is not for. */
-async function findRemainingFault(round: Round): Promise<string | undefined> {
-  const { diagnosis, openedAt } = round.incident;
+/** Finds a workload of the incident's application that has begun to fail recently, and that the plan is not for. */
+async function findRemainingFault(round: Round): Promise<Target | undefined> {
+  const { diagnosis } = round.incident;
   const watched = listWatched(round, 'affected');
   if (watched.length === 0) return undefined;
   const { plan } = round.proposal;
   const own = [...listPlanObjects(plan), ...listAffected(plan)];
   const starts = [...watched, ...splitFindings(diagnosis?.findings)].map(({ object }) => object);
   const { mayFollow } = getPlanScope(round);
-  const maxSeconds = maxLeadSeconds + secondsBetween(openedAt, round.now);
+  const isBeingReplaced = (view: WorkloadView) =>
+    listReplacements(round, view).some(({ to }) => to >= round.elapsedSeconds);
   for (const namespace of new Set(watched.map(({ object }) => object.namespace))) {
     const failing = await round.cluster.evaluate({ namespace, logsOf: [], mayFollow }, (cluster) =>
       listApplication(cluster, namespace, starts)
         .filter((view) => !hasReadyPods(view) && !own.some((object) => isSameObject(object, view)))
-        .find((view) => (getFailingSeconds(view, cluster.at) ?? Infinity) <= maxSeconds),
+        .filter((view) => getFailingSeconds(view, cluster.at) !== undefined)
+        .find((view) => !isChronic(round, view) && !isBeingReplaced(view)),
     );
-    if (failing) return `${formatResource(failing)} still fails`;
+    if (failing) return toTarget(failing);
   }
   return undefined;
 }

@@ -3,20 +3,25 @@ import { type Instant, secondsBetween } from '../../../../contracts/common/time.
 import type { UsageChange } from '../../../../contracts/learning/episode.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
-import { type Definition, findIndicator, type Round, recordPeriods, recordSample, toElapsed } from './round.ts';
+import {
+  type Definition,
+  findIndicator,
+  type Period,
+  type Round,
+  recordPeriods,
+  recordSample,
+  toElapsed,
+} from './round.ts';
 
 /** The result of reading a target. */
-export type TargetState = (
-  | Passed
-  | Waiting
-  | { is: 'failed'; message: string }
-  | { is: 'unknown'; message: string }
-) & {
+export type TargetState = (Passed | Waiting | Failed | { is: 'unknown'; message: string }) & {
   /** The share of the desired pods, or of the probes, that are not healthy. */
   unhealthyShare?: number | undefined;
   generation?: number | undefined;
   /** The time that the target may need between two signs of progress, if longer than the configured deadline. */
   progressDeadlineSeconds?: number | undefined;
+  /** When pods of the service were starting, for a reason that says nothing about the fix. */
+  restartPeriods?: readonly Period[] | undefined;
 };
 
 /** The target is healthy. Other `restarts` (by pod) or a later `steadySince` show a failure between two reads. */
@@ -42,6 +47,14 @@ interface Waiting {
   followsPods?: boolean;
 }
 
+/** The target keeps failing with the fix. */
+interface Failed {
+  is: 'failed';
+  message: string;
+  /** When a pod last crashed, if the lack of a dependency could explain that. */
+  crashedAt?: Instant | undefined;
+}
+
 /** The targets on one platform. */
 export interface TargetReading {
   state: TargetState;
@@ -56,10 +69,13 @@ export type TargetReader = (round: Round) => Promise<TargetReading | undefined>;
 const passedProgress = 1_000_000;
 
 /** Reports the most serious state, with the progress of all. */
-export function combineStates(states: readonly TargetState[]): TargetState {
+export function combineStates(readings: readonly TargetState[]): TargetState {
+  const states = readings.map((state) => excuseCrash(state, readings));
+  const restartPeriods = states.flatMap((state) => state.restartPeriods ?? []);
   const blocker = states.find(({ is }) => is === 'failed') ?? states.find(({ is }) => is === 'unknown');
-  if (blocker !== undefined) return blocker;
+  if (blocker !== undefined) return { ...blocker, restartPeriods };
   const common = {
+    restartPeriods,
     generation: states.reduce((sum, { generation = 0 }) => sum + generation, 0),
     progressDeadlineSeconds: Math.max(0, ...states.map((state) => state.progressDeadlineSeconds ?? 0)),
   };
@@ -82,6 +98,17 @@ export function combineStates(states: readonly TargetState[]): TargetState {
     followsPods: leading.length === 0,
     progress: waiting.reduce((sum, { progress = 0 }) => sum + progress, passed.length * passedProgress),
   };
+}
+
+/** A pod can crash only because it needs another workload that the fix has restarted, so it gets one more start. */
+function excuseCrash(state: TargetState, all: readonly TargetState[]): TargetState {
+  if (state.is !== 'failed' || state.crashedAt === undefined) return state;
+  const { crashedAt, ...rest } = state;
+  const wasStarting = (other: TargetState) =>
+    other.is === 'passed'
+      ? other.steadySince !== undefined && other.steadySince >= crashedAt
+      : other.is === 'waiting' && other.progress !== undefined && !other.hasError && !other.failedAt;
+  return all.some(wasStarting) ? { ...rest, is: 'waiting', hasError: true } : state;
 }
 
 /** Records the state of a target as a measurement. After the fix, one that is only slow is not bad. */

@@ -1,8 +1,11 @@
 // Selects from the graph the workloads whose logs and metrics are measured.
 import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
 import type { ObservationOf } from '../../../../contracts/diagnosis/observation.ts';
 import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
+import { listReaders } from '../../../diagnosis/changes/exposure.ts';
+import { getFailingSeconds } from '../../../diagnosis/graph/chronic.ts';
 import { getRouteBackends } from '../../../evidence/cluster/network/routes.ts';
 import { getServiceSelector, selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -16,6 +19,7 @@ import {
   getServingObject,
   listServingWorkloads,
   listUpstreamCallers,
+  toServingViews,
 } from '../../../evidence/metrics/serving-workloads.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -26,14 +30,18 @@ import { inspect, type Round } from './round.ts';
 
 /** These limit the reads of each check, and the size of the stored record. */
 const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2 };
+/** A change to one of these can reach every workload in its namespace. */
+const namespaceWideKinds: readonly string[] = ['NetworkPolicy', 'ResourceQuota', 'LimitRange'];
+/** A problem that began this long before an incident is not part of the same outage. */
+export const maxLeadSeconds = 3600;
 
 /** Lists the watched workloads with some relations. */
 export const listWatched = ({ workloads }: Round, ...relations: WatchedWorkload['relation'][]): WatchedWorkload[] =>
   workloads.filter(({ relation }) => relations.includes(relation));
 
 /**
- * Adds to the watched workloads. Those of the plan and the alerts are affected, and so are their callers. Those in which
- * the diagnosis saw a new error are neighbors. Controls are in the same namespace, and on no path of the others.
+ * Adds to the watched workloads. Those of the plan and the alerts are affected, and so are their callers. Those in their
+ * namespaces in which the diagnosis saw a new error are neighbors.
  */
 export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> {
   const { plan } = round.proposal;
@@ -42,15 +50,18 @@ export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> 
   const reported = await expand(round, named, listInvolved);
   const others = await expand(round, selectResources(round, listAffected(plan)), resolveWorkloads);
   const callers = await expand(round, named, (cluster, resource) =>
-    listInvolved(cluster, resource).flatMap((view) => listUpstreamCallers(cluster, view)),
+    listInvolved(cluster, resource)
+      .flatMap((view) => listUpstreamCallers(cluster, view))
+      .filter((view) => listReadyPods(view).length > 0 || !isChronic(round, view)),
   );
   const affected = dedupe([...reported, ...others, ...callers].map(toTarget));
   const candidates = {
     affected,
-    neighbor: round.isBeforeFix ? (await listDiagnosedErrors(round)).map(({ resource }) => resource) : [],
-    control: round.isBeforeFix
-      ? await expand(round, named.slice(0, 1), (cluster, item) => listUnrelated(cluster, item, affected))
-      : [],
+    // A server of the whole cluster, such as that for DNS, logs the errors of all of its clients.
+    neighbor: (round.isBeforeFix ? await listDiagnosedErrors(round) : [])
+      .map(({ resource }) => resource)
+      .filter(({ namespace }) => affected.some((item) => item.namespace === namespace)),
+    control: round.isBeforeFix ? await listUnrelated(round) : [],
   };
   // A workload that turns out to be affected is no control.
   const isAffected = (object: Resource) => affected.some((item) => isSameObject(item, object));
@@ -64,14 +75,33 @@ export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> 
   return watched;
 }
 
-function listUnrelated(cluster: ClusterState, { namespace }: Resource, affected: readonly Resource[]): Resource[] {
-  const objects = affected
-    .flatMap((item) => findView(cluster, item) ?? [])
-    .map((view) => getServingObject(cluster, view));
-  const related = [...affected, ...[...findDependencyPath(cluster, objects).values()].map(({ target }) => target)];
-  return listServingWorkloads(cluster, namespace)
-    .flatMap(({ view }) => (view && hasReadyPods(view) ? toTarget(view) : []))
-    .filter((workload) => !related.some((item) => isSameObject(item, workload)));
+/** Whether the pods of a workload have failed since long before the incident. */
+export const isChronic = ({ incident, now }: Round, view: WorkloadView): boolean =>
+  (getFailingSeconds(view, now) ?? 0) > maxLeadSeconds + secondsBetween(incident.openedAt, now);
+
+/**
+ * Lists the healthy workloads in the plan's namespace that can be controls. Neither the fault nor the fix may reach them:
+ * they are not what the plan and the alerts are about, do not use it, and have no caller or dependency in common with it.
+ */
+export async function listUnrelated(round: Round): Promise<Resource[]> {
+  const { plan } = round.proposal;
+  const objects = listPlanObjects(plan);
+  if (objects.some(({ kind }) => namespaceWideKinds.includes(kind))) return [];
+  const named = listNamedResources(round);
+  return expand(round, named.slice(0, 1), (cluster, { namespace }) => {
+    const withCallers = (view: WorkloadView) => [view, ...listUpstreamCallers(cluster, view)];
+    const reached = [...objects, ...listAffected(plan), ...named]
+      .filter((item) => item.namespace === namespace)
+      .flatMap((item) => [...listInvolved(cluster, item), ...toServingViews(cluster, listReaders(cluster, item))])
+      .flatMap(withCallers)
+      .map((view) => getServingObject(cluster, view));
+    const related = [...findDependencyPath(cluster, reached).values()]
+      .flatMap(({ target }) => findView(cluster, target) ?? [])
+      .flatMap(withCallers);
+    return listServingWorkloads(cluster, namespace)
+      .flatMap(({ view }) => (view && hasReadyPods(view) ? toTarget(view) : []))
+      .filter((workload) => !related.some((item) => isSameObject(item, workload)));
+  });
 }
 
 /** Lists the new errors that the diagnosis saw in ready pods. They may be a second fault. */

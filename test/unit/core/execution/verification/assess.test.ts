@@ -16,6 +16,7 @@ import {
   neighbor,
   type Options,
   otherFault,
+  ownRequests,
   pods,
   probe,
   requests,
@@ -65,6 +66,18 @@ describe('a fix is not verified if a source is lost or a control fails', () => {
     ],
     ['a control has one stray failure', 'still_failing at 60', [requests('555|5'), control('...|s.')]],
     ['a control was never good', 'still_failing at 60', [requests('555|5'), control('FFF|F')]],
+    ['a control fails as often as before', 'still_failing at 60', [requests('555|5'), control('.3..3.|3..3..3')]],
+    [
+      'it fails far more',
+      'unverified/disturbed at 60, recovered at 135',
+      [requests('555|55555.'), control('.s..s.|FFFFF.')],
+    ],
+    ['only a workload in reach of the fix fails', 'worse at 45', [requests('111|F'), neighbor('...|F')]],
+    [
+      'pods never stay healthy for a minute',
+      'unverified/overdue at 600',
+      [requests('555|.'), pods(`...|${'..~'.repeat(50)}`)],
+    ],
     ['an indicator never tells', 'unverified/overdue at 600', [requests('555|.'), pods('...|~')]],
     ['a neighbor stays down', 'unverified/overdue at 600', [requests('555|.'), neighbor('...|F')]],
     ['nothing is measured', 'unverified/unmeasured at 15', []],
@@ -115,6 +128,32 @@ describe('a fix is still failing after a minute of failures, or four relapses', 
   ]);
 });
 
+describe("Mendgate's own requests cannot fail a fix that other work shows to work", () => {
+  check([
+    ['the requests of users succeed', 'recovered at 60', [requests('555|.'), ownRequests('FFF|F')]],
+    ['far more of its own fail than before', 'recovered at 60', [requests('555|.'), ownRequests('............|F')]],
+    ['its own keep relapsing', 'recovered at 60', [requests('555|.'), ownRequests('FFF|F.F.F.F.F.F.')]],
+    ["the team's probe passes", 'recovered at 60', [probe('b|.'), ownRequests('FFF|F')]],
+    ['its own cannot be sent', 'recovered at 60', [probe('b|.'), ownRequests('FFF|?')]],
+    ['both pass, and the probe does so first', 'recovered at 60', [probe('b|.'), ownRequests('FFF|.')]],
+    [
+      'only its own saw pauses',
+      'looks_healthy/confirming at 60, recovered at 270',
+      [probe('b|.'), ownRequests('FF..FF|.')],
+    ],
+    ['only its own have ever failed', 'still_failing at 90', [requests('...|.'), ownRequests('FFF|F')]],
+    ['no user has sent a request since', 'still_failing at 90', [requests('555|_'), ownRequests('FFF|F')]],
+  ]);
+});
+
+describe('a restart that says nothing about the fix is no failure', () => {
+  const restart: Options = { rollout: { restarts: [{ from: 40, to: 130 }] } };
+  check([
+    ['requests fail only during it', 'recovered at 195', [requests('111|..FFFFFFF.'), pods('...|..FFFFFFF.')], restart],
+    ['they go on failing', 'still_failing at 210', [requests('FFF|..F')], restart],
+  ]);
+});
+
 describe('only work that failed before the fix confirms a recovery', () => {
   const confirming = 'looks_healthy/confirming';
   check([
@@ -144,6 +183,8 @@ describe('only work that failed before the fix confirms a recovery', () => {
     ['two spells were 30 seconds apart', `${confirming} at 60, recovered at 270`, [requests('55..55|.')]],
     ['five spells had 60 seconds between them', `${confirming} at 60, recovered at 105`, [requests('5.5.5.5.5|.')]],
     ['the fault was pausing at the fix', `${confirming} at 60, recovered at 270`, [requests('555..|.')]],
+    ['a stray failure preceded the outage', 'recovered at 60', [requests('s.......FFFF|.')]],
+    ['a burst preceded it', `${confirming} at 60, recovered at 270`, [requests('5..FFFF|.')]],
     ['a relapse doubles the run', `${confirming} at 90, recovered at 150`, [requests('555|.5.')]],
     ['the alert resolves later', 'recovered at 105', [requests('555|.'), alert('b|bbbbbb.')]],
     [
@@ -175,6 +216,17 @@ test.for<[number, Indicator[], string]>([
   [60, [requests('555|2')], 'Still failing: 20 % of requests failed.'],
 ])('the message after %i seconds says what is known and what is missing (%#)', ([seconds, indicators, message]) => {
   expect(assess(measureUntil(seconds, indicators)).message).toContain(message);
+});
+
+test.for<[string, Indicator[], number | undefined]>([
+  ['pods have been healthy for half of a minute', [requests('555|.'), pods('FFF|~~~~~~.')], 30],
+  ['a rate still covers the time before the fix', [requests('555|.'), metric('bbb|b')], 180],
+  ['an indicator does not tell', [requests('555|.'), pods('FFF|~')], undefined],
+  ['a neighbor fails', [requests('555|.'), neighbor('...|F')], undefined],
+  ['pods are healthy only between restarts', [requests('555|.'), pods('FFF|.~.~.~.')], undefined],
+  ['the requests that must confirm it have stopped', [requests('555|_')], undefined],
+])('the expected time of a verdict after two minutes, if %s', ([, indicators, expected]) => {
+  expect(assess(measureUntil(120, indicators)).expectedSeconds).toBe(expected);
 });
 
 test.for<[number, number, number, 'good' | 'bad']>([

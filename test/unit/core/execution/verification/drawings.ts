@@ -1,8 +1,9 @@
-import type {
-  Indicator,
-  Measurement,
-  Rollout,
-  Verification,
+import {
+  type Indicator,
+  type Measurement,
+  ownRequestsId,
+  type Rollout,
+  type Verification,
 } from '../../../../../src/contracts/remediation/verification.ts';
 import { selectBefore } from '../../../../../src/core/execution/verification/timeline.ts';
 import { recoverySettings } from '../../../../support/builders/measured-fix.ts';
@@ -44,6 +45,7 @@ const draw =
   };
 export const requests = draw('requests', 'requests', { isWork: true });
 export const caller = draw('caller', 'requests', { isWork: true, resource: { ...cart, name: 'web' } });
+export const ownRequests = draw(ownRequestsId, 'requests', { isWork: true, windows: 3, lagSeconds: 30 });
 export const probe = draw('probe', 'check', { isWork: true });
 export const pods = draw('pods', 'availability');
 export const errors = draw('errors', 'errors');

@@ -225,6 +225,15 @@ describe('a slow answer', () => {
     expect(await verify(logs)).toBe(verdict);
   });
 
+  test.each<[string, (second: number) => string, string]>([
+    ['arrived before the fix', (second) => nginx(502, '/cart', 'Mozilla/5.0', `${second}.000`), 'recovered'],
+    ['timed out, and has no duration', () => nginx(504).replace(/ \S+$/, ''), 'recovered'],
+    ['arrived after the fix', () => nginx(504, '/cart', 'Mozilla/5.0', '0.020'), 'still_failing'],
+  ])('that fails in the first minute, and %s', async (_, toLine, verdict) => {
+    const after = join(requests(200), (second) => (second < 70 ? [toLine(second)] : []));
+    expect(await verify({ usual: requests(200), before: requests(502), after })).toBe(verdict);
+  });
+
   test('is no success, and is not reported as an error', async () => {
     expect(await measure({ usual: taking('0.020'), before: requests(502), after: taking('8.000') })).toMatchObject({
       message: 'Still failing: Deployment shop/cart answers far more slowly than usual.',

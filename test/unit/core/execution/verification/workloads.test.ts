@@ -321,9 +321,23 @@ describe('another workload in the namespace', () => {
       message: 'Not verified: Deployment/web is degraded: 0 ready pods, down from 2.',
     });
   });
-  test('is reported after the target if both are unhealthy', async () => {
-    const both = await runChecks(stayingAt(shop({ webReady: 0, ready: 0 }), 10, 610));
-    expect(both.message).toMatch(/^Not verified: .* Deployment cart: Service cart has 0 .*web is degraded/);
+  test.each([
+    ['is unrelated', 'http://example.com', /^Not verified: .* Service cart has 0 .*search is degraded/],
+    ['calls it', 'http://cart:80', /^Still failing: /],
+  ])('fails together with the target, and %s', async (_, url, message) => {
+    const metadata = { name: 'search', namespace: 'shop', uid: 'u-search' };
+    const labels = { app: 'search' };
+    const containers = [{ name: 'app', env: [{ name: 'BACKEND_URL', value: url }] }];
+    const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } };
+    const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'search', uid: 'u-search', controller: true };
+    const search = (ready: boolean): KubeObject[] => [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec },
+      pod('search-0', { owner, labels, ready, created: -600 }),
+    ];
+    const failing = shop({ extra: search(false), ready: 0 });
+    expect((await runChecks(stayingAt(failing, 10, 610), { before: { extra: search(true) } })).message).toMatch(
+      message,
+    );
   });
   test('is summarized if several are degraded', async () => {
     const solo = (ready: boolean) =>
@@ -402,7 +416,7 @@ describe('false recoveries seen on real clusters', () => {
       at: 10 + index * 15,
       shop: shop({ pods: [pod('cart-new-a', { restarts: index }), pod('cart-new-b')] }),
     }));
-    expect(await runChecks(flapping)).toMatchObject(restartedWindow);
+    expect(await runChecks(flapping)).toMatchObject({ verdict: 'pending', expectedSeconds: undefined });
   });
   test('a pod was unready between checks', async () => {
     const readyAgain = shop({ pods: [pod('cart-new-a', { readySince: 45 }), pod('cart-new-b')] });
@@ -468,6 +482,12 @@ describe('early failure on recurrence', () => {
       'waiting',
     ],
     ['fails after one OOM kill of a new pod', crashing({ restarts: 1, terminatedAt: 20 }), stillFailing, 'failed'],
+    [
+      'continues if the pod is ready after two restarts',
+      crashing({ restarts: 2, ready: true }),
+      stillFailing,
+      'passed',
+    ],
     ['continues after a single restart', crashing({ restarts: 1 }), stillFailing, 'waiting'],
     [
       'ignores restarts before execution',

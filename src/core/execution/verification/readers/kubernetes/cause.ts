@@ -13,6 +13,7 @@ import {
   type RevalidationResult,
   revalidatePrecondition,
 } from '../../../../diagnosis/revalidate.ts';
+import { isReady } from '../../../../evidence/cluster/pods/pod-state.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { createCheckContext } from '../../context.ts';
@@ -20,6 +21,7 @@ import { isBad } from '../../timeline.ts';
 import { watchesCitedError } from '../logs/logs.ts';
 import { type Definition, inspect, type Round, recordSample, type Sample } from '../round.ts';
 import type { TargetState } from '../target-state.ts';
+import { findSucceedingRequests } from '../work.ts';
 import { hasReadyPods } from '../workloads.ts';
 import { getPlanScope } from './plan-scope.ts';
 import { createsRevision, isStopped, listPlanObjects } from './subjects.ts';
@@ -80,15 +82,19 @@ export async function recordCause(
     return [recordSample(round, definition, { is: isTelling ? 'bad' : 'pending', message: plan.rootCause })];
   }
   const remaining = objects.filter(({ unresolved }) => unresolved !== undefined);
-  const mayBeOld =
-    remaining.length > 0 && remaining.every(({ state }) => state.is === 'passed') && watchesCitedError(round);
+  const isHealthy = remaining.length > 0 && remaining.every(({ state }) => state.is === 'passed');
+  const work = isHealthy ? findSucceedingRequests(round.indicators, remaining[0]?.object) : undefined;
+  const mayBeOld = isHealthy && (work !== undefined || watchesCitedError(round));
   const unresolved = mayBeOld
     ? await findInRecentLogs(
         round,
         remaining.map(({ object }) => object),
       )
     : remaining[0]?.unresolved;
-  return [recordSample(round, definition, toSample(unresolved))];
+  const sample = toSample(unresolved);
+  // The rules distrust a pod for minutes after it has restarted. Its health and its work show whether it fails again.
+  const outrankedBy = sample.is === 'pending' ? work?.id : undefined;
+  return [recordSample(round, { ...definition, outrankedBy }, sample)];
 }
 
 /** A finding on healthy pods rests on their logs or metrics, so it disappears with them, whether or not new pods work. */
@@ -129,7 +135,9 @@ function checkReverted(target: Target, { proposal: { plan }, clusterState }: Sub
   if (!includesRevert(plan.action) || !restarted.every((object) => isSameObject(object, target))) return [];
   const found = findObject(clusterState, target);
   const [problem] = (found.is === 'found' && analyzeCandidate(clusterState, found.object, []).view?.problems) || [];
-  return problem === undefined ? [] : [{ is: 'changed', signal: 'present', message: problem.message }];
+  if (problem === undefined) return [];
+  // A pod that is ready may only have restarted while it was starting.
+  return [{ is: 'changed', ...(!isReady(problem.pod) && { signal: 'present' }), message: problem.message }];
 }
 
 /** An LLM's fix has missed the cause if the pods of a workload that it is for still fail. */

@@ -21,9 +21,17 @@ import { toTargetKey } from '../../../../evidence/format.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import { formatName, isSameObject } from '../../../executors/kubernetes/client.ts';
-import type { Definition, Round } from '../round.ts';
+import { addMeasurements } from '../../timeline.ts';
+import { type Definition, findIndicator, type Round } from '../round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from '../target-state.ts';
-import { expand, hasReadyPods, listInvolved, listNamedResources, resolveServices } from '../workloads.ts';
+import {
+  expand,
+  hasReadyPods,
+  listInvolved,
+  listNamedResources,
+  listUnrelated,
+  resolveServices,
+} from '../workloads.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
 import { findObject, findUnresolved, recordCause } from './cause.ts';
 import { Batch, captureBatch, isOutdated } from './jobs.ts';
@@ -36,6 +44,7 @@ import {
 } from './namespace-health.ts';
 import { checkObject, type ObjectContext } from './objects.ts';
 import { getPlanScope } from './plan-scope.ts';
+import { readRestarts } from './restarts.ts';
 import {
   changesEndpoints,
   createsRevision,
@@ -62,6 +71,8 @@ const PlanBaseline = z.strictObject({
   subjects: z.array(Subject),
   /** The number of ready pods of each other workload in the target's namespace. */
   neighbors: z.record(z.string(), z.int()),
+  /** Those of them that neither the fault nor the plan can reach. */
+  unrelated: z.array(z.string()).default([]),
   batch: Batch,
   usage: Usage.nullable().default(null),
   /** Set if the logs of related workloads did not show the finding. They then cannot show that it is gone either. */
@@ -120,7 +131,13 @@ export async function capturePlanBaseline(round: Round): Promise<Json> {
   const subjects = new Map(
     [...own, ...reported].filter(canRecover).map((subject) => [toTargetKey(subject.object), subject]),
   );
-  return { ...baseline, subjects: [...subjects.values()], needsAllLogs: round.cluster.hasReadAllLogs() } as Json;
+  const unrelated = (await listUnrelated(round)).map(({ kind, name }) => `${kind}/${name}`);
+  return {
+    ...baseline,
+    unrelated,
+    subjects: [...subjects.values()],
+    needsAllLogs: round.cluster.hasReadAllLogs(),
+  } as Json;
 }
 
 /** Lists what is down behind a resource. Stopping the workload of an alert resolves the alert, but is no recovery. */
@@ -150,7 +167,7 @@ function captureSubject(plan: Plan, clusterState: ClusterState, object: Target):
 export async function readKubernetesTargets(round: Round): Promise<TargetReading | undefined> {
   const { plan } = round.proposal;
   if (!changesCluster(plan)) return undefined;
-  const { subjects, neighbors, usage: before, needsAllLogs } = PlanBaseline.parse(round.baseline);
+  const { subjects, neighbors, unrelated, usage: before, needsAllLogs } = PlanBaseline.parse(round.baseline);
   const scope = { ...getPlanScope(round), withAllLogs: needsAllLogs && (round.isAfterRecovery ?? round.mayRecover) };
   const readings: SubjectReading[] = [];
   // An alert can name an object in another namespace than the plan.
@@ -161,8 +178,10 @@ export async function readKubernetesTargets(round: Round): Promise<TargetReading
   }
   const own = readings.filter(({ object }) => round.isOwn(object));
   const state = combineStates(own.map((reading) => reading.state));
-  const { others, usage } = await round.cluster.evaluate(getPlanScope(round), (cluster) => ({
+  const controls = Object.fromEntries(Object.entries(neighbors).filter(([name]) => unrelated.includes(name)));
+  const { others, control, usage } = await round.cluster.evaluate(getPlanScope(round), (cluster) => ({
     others: checkNeighbors(cluster, plan.target, neighbors, round.startedAt),
+    control: checkNeighbors(cluster, plan.target, controls, round.startedAt),
     usage:
       state.is === 'passed' && round.mayRecover ? { before, after: measureUsage(cluster, plan.target) } : undefined,
   }));
@@ -171,7 +190,17 @@ export async function readKubernetesTargets(round: Round): Promise<TargetReading
     const name = `the other workloads in ${plan.target.namespace}`;
     indicators.push(recordState(round, { id: 'neighbors', name, kind: 'availability', relation: 'neighbor' }, others));
   }
-  return { state, indicators, usage };
+  const restartPeriods = await readRestarts(round);
+  return { state: { ...state, restartPeriods }, indicators: [...indicators, ...recordControl(round, control)], usage };
+}
+
+/** The unrelated workloads are among the neighbors too, so they have an indicator of their own only once one has failed. */
+function recordControl(round: Round, state: TargetState): Indicator[] {
+  const id = 'unrelated workloads';
+  if (state.is !== 'waiting' && findIndicator(round, id) === undefined) return [];
+  const name = `the unrelated workloads in ${round.proposal.plan.target.namespace}`;
+  const indicator = recordState(round, { id, name, kind: 'availability', relation: 'control' }, state);
+  return [{ ...indicator, measurements: addMeasurements(indicator.measurements, [{ from: -1, to: 0, is: 'good' }]) }];
 }
 
 interface SubjectReading {

@@ -54,7 +54,10 @@ export function checkWorkload(options: {
   if (crashing !== undefined) {
     const count = countRestarts(crashing);
     const restarts = `pod ${crashing.metadata.name} ${count < 2 ? 'was OOM-killed' : `restarted ${count} times`}`;
-    return { is: 'failed', message: `the problem recurred on the new revision: ${restarts}`, ...size };
+    const runs = listContainerStatuses(crashing).flatMap((status) => getLastRun(status) ?? []);
+    const times = runs.some(isOutOfMemory) ? [] : runs.flatMap(({ finishedAt }) => parseInstant(finishedAt) ?? []);
+    const message = `the problem recurred on the new revision: ${restarts}`;
+    return { is: 'failed', message, crashedAt: times.sort().at(-1), ...size };
   }
   const baseline = adjustForAutoscaling(options.baseline, clusterState, target, rollout.desired);
   const startError = newPods.map(describeStartError).find((error) => error !== undefined);
@@ -93,7 +96,7 @@ function findLastFailure(
       case 'crash':
         // A run that started before the plan did not have the fix.
         return listContainerStatuses(pod)
-          .flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [])
+          .flatMap((status) => getLastRun(status) ?? [])
           .filter((run) => isNew || isSince(run.startedAt ?? run.finishedAt, startedAt))
           .flatMap(({ finishedAt }) => parseInstant(finishedAt) ?? []);
       case 'image':
@@ -201,17 +204,19 @@ const listContainerStatuses = (pod: Pod) => [
 const countRestarts = (pod: Pod): number =>
   listContainerStatuses(pod).reduce((sum, status) => sum + status.restartCount, 0);
 
+const getLastRun = ({ state, lastState }: ReturnType<typeof listContainerStatuses>[number]) =>
+  state?.terminated ?? lastState?.terminated;
+const isOutOfMemory = (run: ReturnType<typeof getLastRun>): boolean => run?.reason === 'OOMKilled';
+
 /**
- * Whether a container has restarted at least twice, most recently after execution. One restart can be normal at
- * startup, unless the container ran out of memory.
+ * Whether a container has restarted at least twice, most recently after execution, and is not ready. Restarts can be
+ * normal at startup, unless the container ran out of memory.
  */
 function hasCrashedSince(pod: Pod, ranAt: Instant): boolean {
   return listContainerStatuses(pod).some(
     (status) =>
-      (status.restartCount >= 2 ||
-        (status.state?.terminated ?? status.lastState?.terminated)?.reason === 'OOMKilled') &&
-      (isSince(pod.metadata.creationTimestamp, ranAt) ||
-        isSince((status.state?.terminated ?? status.lastState?.terminated)?.finishedAt, ranAt)),
+      ((status.restartCount >= 2 && !status.ready) || isOutOfMemory(getLastRun(status))) &&
+      (isSince(pod.metadata.creationTimestamp, ranAt) || isSince(getLastRun(status)?.finishedAt, ranAt)),
   );
 }
 

@@ -10,7 +10,7 @@ const WatchedError = z.object({
   /** The hash of its template. */
   key: z.string(),
   line: z.string(),
-  /** Its share of the entries before the incident, if it was rare then. Otherwise, any occurrence counts. */
+  /** Its share of the entries before the incident. If that is zero, any occurrence counts. */
   usualShare: z.number(),
   /** Set if the plan or the diagnosis quotes the error. */
   isCited: z.boolean(),
@@ -59,7 +59,9 @@ export function buildErrorBaseline(logs: readonly Log[], usual: readonly LogEven
     const isIn = (texts: readonly string[]) => texts.some((text) => isQuoted(template, text));
     const isCited = isIn(quotes.plan) || isIn(quotes.diagnosis);
     if (count < minFailures || watched.has(key) || !(isCited || (isNew && share >= shares.frequent))) continue;
-    const usualShare = isNew ? (earlier.find((error) => error.key === key)?.share ?? 0) : 0;
+    // An old error that the plan rests on is an outage that began early.
+    const isUsual = isNew || !isIn(quotes.plan);
+    const usualShare = isUsual ? (earlier.find((error) => error.key === key)?.share ?? 0) : 0;
     watched.set(key, { key, line, usualShare, isCited, isFault: isNew && isIn(quotes.plan) });
   }
   return {

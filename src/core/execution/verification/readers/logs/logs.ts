@@ -5,7 +5,7 @@ import type { Indicator, Measurement, WatchedWorkload } from '../../../../../con
 import { toTargetKey } from '../../../../evidence/format.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { excuseSlowStart, slotSeconds } from '../../slots.ts';
-import { addMeasurements, isBad, selectBefore, selectSince, sumTotals } from '../../timeline.ts';
+import { addMeasurements, sumTotals } from '../../timeline.ts';
 import {
   type Definition,
   findIndicator,
@@ -18,10 +18,17 @@ import {
 } from '../round.ts';
 import type { RouteGroup } from '../routes.ts';
 import { measureSilentRoutes, RouteTraffic } from '../silent-routes.ts';
+import { findSucceedingWork } from '../work.ts';
 import { listDiagnosedErrors, listWatched } from '../workloads.ts';
 import { buildErrorBaseline, ErrorBaseline, measureError, measureOtherErrors } from './errors.ts';
 import { type Log, type LogReading, readLogEvents } from './events.ts';
-import { buildRequestBaseline, measureLoggedRequests, RequestBaseline, recordLoggedAnswers } from './requests.ts';
+import {
+  buildRequestBaseline,
+  measureLoggedRequests,
+  omitEarlierRequests,
+  RequestBaseline,
+  recordLoggedAnswers,
+} from './requests.ts';
 import { findLoggedTraffic, recordLoggedTraffic } from './traffic.ts';
 
 /** What a workload's log is compared with after a fix. */
@@ -49,17 +56,9 @@ export async function readLogs(round: Round, ...relations: WatchedWorkload['rela
   const others = round.indicators.filter(({ reader }) => reader !== round.reader);
   const all = [...read.map(({ indicator }) => indicator), ...others];
   return read.map(({ indicator, mayBeNoise }) => {
-    const work = mayBeNoise ? all.find((item) => showsWorkOf(item, indicator.resource)) : undefined;
+    const work = mayBeNoise ? findSucceedingWork(all, indicator.resource) : undefined;
     return work ? { ...indicator, outrankedBy: work.id } : indicator;
   });
-}
-
-/** Whether an indicator has seen work succeed since the fix: that of a workload, or work that had failed. */
-function showsWorkOf({ isWork, relation, resource, measurements }: Indicator, workload: Resource | undefined): boolean {
-  const hasSucceeded = selectSince(measurements, 0).some(({ is, total }) => is === 'good' && total !== 0);
-  const isOwn = resource !== undefined && workload !== undefined && isSameObject(resource, workload);
-  const hadFailed = relation === 'affected' && selectBefore(measurements).some(isBad);
-  return isWork === true && hasSucceeded && (isOwn || hadFailed);
 }
 
 /** Whether an error that the diagnosis quotes is being measured. */
@@ -159,17 +158,18 @@ function defineIndicators(
   const measureGroup =
     (group: RouteGroup): LogIndicator['measure'] =>
     (log, earlier) => {
-      const measure = (baseline: RequestBaseline) =>
+      const measure = (baseline: RequestBaseline, counted = log) =>
         measureLoggedRequests(
-          log,
+          counted,
           earlier,
           baseline,
           group,
           relation !== 'control' && group === 'failed' ? label : undefined,
         );
       if (relation === 'control' || log.from < 0) return measure(requests);
-      const byErrors = measure({ ...requests, maxMilliseconds: Infinity });
-      return excuseSlowStart(measure(requests), byErrors, round.rollout.effectAt ?? 0, label);
+      const { effectAt = 0 } = round.rollout;
+      const byErrors = measure({ ...requests, maxMilliseconds: Infinity }, omitEarlierRequests(log, effectAt));
+      return excuseSlowStart(measure(requests), byErrors, effectAt, label);
     };
   const work: LogIndicator = {
     definition: { ...common, id: getRequestsId(object), name, kind: 'requests', isWork: true, state },

@@ -33,6 +33,8 @@ export type RequestBaseline = z.infer<typeof RequestBaseline>;
 const maxDepth = 6;
 /** Some clients always leave early. Without an earlier log, up to this share of them is taken to be usual. */
 const defaultAbandonedShare = 0.05;
+/** Proxies and clients commonly give up on a request after this long. */
+const timeoutSeconds = 60;
 /** Clients cause some 4xx responses. Their share may rise by `rise`, or reach `max` if the usual one is unknown. */
 const rejection = { rise: 0.5, max: 0.9 };
 
@@ -109,6 +111,20 @@ export function recordLoggedAnswers(baseline: RequestBaseline, { events }: Log):
     failed: Number(hasFailed(request)),
   }));
   return { ...baseline, routes: recordAnswers(baseline.routes, answers) };
+}
+
+/**
+ * Leaves out the requests that arrived before the fix took effect, and were logged when they ended. Without a duration,
+ * that may be any timeout in the first minute.
+ */
+export function omitEarlierRequests(log: Log, effectAt: number): Log {
+  const isEarlier = ({ at = log.to, request }: LogEvent) => {
+    if (request === undefined) return false;
+    const isTimeout = request.status === 504 || isAbandoned(request);
+    return at - (request.milliseconds ?? (isTimeout ? 1000 * timeoutSeconds : 0)) / 1000 < effectAt;
+  };
+  // Their entries stay, because a log without any has no slots.
+  return { ...log, events: log.events.map((event) => (isEarlier(event) ? { at: event.at } : event)) };
 }
 
 /** A name in a path makes each request unique, so paths are shortened until they repeat. */
