@@ -16,6 +16,11 @@ const maxMeasures = 4;
 /** Most recording rules aggregate five minutes. */
 const recordedWindowSeconds = 300;
 const unitSeconds: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400, w: 604_800, y: 31_536_000 };
+/** The functions of a range whose value does not depend on its length, and those whose value grows with it. */
+const rangeFunctions = {
+  level: ['rate', 'irate', 'avg_over_time', 'min_over_time', 'max_over_time', 'quantile_over_time'],
+  sum: ['increase', 'sum_over_time', 'count_over_time', 'changes'],
+};
 const mirrored: Record<Operator, Operator> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=', '==': '==', '!=': '!=' };
 const arithmetic: Record<string, (a: number, b: number) => number> = {
   '+': (a, b) => a + b,
@@ -51,6 +56,33 @@ export function analyzeExpression(
 export function findWindowSeconds(text: string): number | undefined {
   const root = parse(text);
   return root && getWindow(root);
+}
+
+/** Rewrites a query to read at most `seconds` for each sample, wherever its values can keep their scale. */
+export function shortenWindows(text: string, seconds: number): string {
+  const root = parse(text);
+  const windows = (root ? listNodes(root) : []).filter(({ name }) => name === 'MatrixSelector').map(getWindow);
+  // A query with different windows may compare them.
+  return root && new Set(windows).size === 1 ? shortenNode(root, seconds) : text;
+}
+
+function shortenNode(node: Node, seconds: number): string {
+  const name = findChild(node, 'FunctionIdentifier')?.text ?? '';
+  const range = findChild(node, 'FunctionCallBody')?.children.find((child) => child.name === 'MatrixSelector');
+  const isSum = rangeFunctions.sum.includes(name);
+  const window = range && (isSum || rangeFunctions.level.includes(name)) ? getWindow(range) : 0;
+  const selector = range?.children[0];
+  if (range && selector && window > seconds && getWindow(selector) === 0) {
+    const call = node.text.replace(range.text, () => `${selector.text}[${seconds}s]`);
+    return isSum ? `(${call} * ${window} / ${seconds})` : call;
+  }
+  let [text, position] = ['', 0];
+  for (const child of node.children) {
+    const start = node.text.indexOf(child.text, position);
+    text += node.text.slice(position, start) + shortenNode(child, seconds);
+    position = start + child.text.length;
+  }
+  return text + node.text.slice(position);
 }
 
 function parse(text: string): Node | undefined {

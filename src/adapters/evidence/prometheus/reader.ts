@@ -50,7 +50,10 @@ async function applyAllowedNamespaces({ allowedNamespaces, ...request }: Metrics
 
 /** Runs a query over its range, as it is. */
 export async function queryRange(api: PrometheusApi, request: MetricsQuery): Promise<MetricsResult> {
-  const { query, range, namespace } = request;
+  const { range, namespace, maxWindowSeconds } = request;
+  const query = maxWindowSeconds
+    ? (await import('./promql.ts')).shortenWindows(request.query, maxWindowSeconds)
+    : request.query;
   const [start, end] = [Math.floor(toMillis(range.from) / 1000), Math.floor(toMillis(range.to) / 1000)];
   const step = Math.max(1, Math.ceil(request.stepSeconds ?? (end - start) / defaultSamples));
   const { series, hasInfinity, warning } = parsePrometheusResponse(

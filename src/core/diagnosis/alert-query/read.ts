@@ -29,7 +29,7 @@ export const listViolationTimes = ({ conditionTimes, series, measure }: Reading)
 export async function runRule(
   { queryMetrics }: Pick<Required<EvidenceClient>, 'queryMetrics'>,
   { measures, condition, labels, aggregate, windowSeconds }: AlertRule,
-  request: { range: TimeRange; stepSeconds: number; budget: SignalBudget },
+  request: { range: TimeRange; stepSeconds: number; maxWindowSeconds?: number | undefined; budget: SignalBudget },
 ): Promise<Reading[]> {
   const { from, to } = request.range;
   const range = { from: addSeconds(from, aggregate ? -windowSeconds : 0), to };

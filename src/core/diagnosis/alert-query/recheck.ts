@@ -34,8 +34,11 @@ export async function readAgain(
   { aws, findSource, session, budget, at }: QueryContext,
   alert: Alert,
   result: AlertQueryResult,
-  stepSeconds: number,
-  minSeconds = 0,
+  {
+    stepSeconds,
+    minSeconds = 0,
+    maxWindowSeconds,
+  }: { stepSeconds: number; minSeconds?: number; maxWindowSeconds?: number },
 ): Promise<Reading[]> {
   const seconds = Math.max(minSeconds, rangeSeconds) + stepSeconds + 2 * getDelay(result);
   const range = { from: addSeconds(at, -seconds), to: at };
@@ -45,7 +48,7 @@ export async function readAgain(
     return reading ? [{ ...reading, measure: result.rule.measures[0] ?? reading.measure }] : [];
   }
   const { queryMetrics } = (await findSource(alert, result.source)) ?? {};
-  return queryMetrics ? runRule({ queryMetrics }, result.rule, { range, stepSeconds, budget }) : [];
+  return queryMetrics ? runRule({ queryMetrics }, result.rule, { range, stepSeconds, maxWindowSeconds, budget }) : [];
 }
 
 /**
@@ -58,7 +61,7 @@ export async function checkQuery(context: QueryContext, alert: Alert, recorded: 
   const rule = await findAlertRule?.({ alert, budget: context.budget });
   if (rule === undefined) return { is: 'deleted' };
   const result = { ...recorded, rule };
-  const readings = await readAgain(context, alert, result, stepSecondsOfCheck);
+  const readings = await readAgain(context, alert, result, { stepSeconds: stepSecondsOfCheck });
   const states = readings.map((reading): QueryState => {
     const { series, conditionTimes = [], measure, stepSeconds } = reading;
     const last = Math.max(...listTimes(series), ...conditionTimes);

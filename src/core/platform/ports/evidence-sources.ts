@@ -163,6 +163,8 @@ export interface MetricsQuery {
   range: TimeRange;
   /** The wanted time between samples. A source may choose another. */
   stepSeconds?: number | undefined;
+  /** Lets a source evaluate rates and averages over at most this time, if the values keep their scale. */
+  maxWindowSeconds?: number | undefined;
   /** Lets a source leave out the series of other namespaces. It is no access control. */
   namespace?: string | undefined;
   /** The only namespaces whose series the query may read. Set it only for a source with `canLimitMetrics`. */

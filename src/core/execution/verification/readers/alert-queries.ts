@@ -19,11 +19,12 @@ import {
   openQueryContext,
   type QueryContext,
 } from '../../../diagnosis/alert-query/collect.ts';
-import { type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
+import { listViolationTimes, type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
 import { getDelay, isCurrent, readAgain } from '../../../diagnosis/alert-query/recheck.ts';
 import { getSpacing, isAlertSeries, listTimes, listViolations } from '../../../diagnosis/alert-query/series.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { maxConfirmSeconds } from '../rule.ts';
+import { slotSeconds } from '../slots.ts';
 import { isBad, roundTime, selectSince } from '../timeline.ts';
 import { isOutdated } from './kubernetes/jobs.ts';
 import {
@@ -37,6 +38,7 @@ import {
   toElapsed,
   toUnreadable,
 } from './round.ts';
+import { findSucceedingRequests } from './work.ts';
 
 const samplesPerWindow = 12;
 /** A source that charges for its reads is still read this often, if its period is longer. */
@@ -110,6 +112,14 @@ async function readQuery(
   const { windowSeconds, isObjectStatus, isWork, origin } = result.rule;
   // Until then the value includes samples from before the fix, and even a series that has stopped still has one.
   const lagSeconds = Math.min(windowSeconds, maxConfirmSeconds);
+  const isOwnRule = origin === 'source' && !isChildAlarm(result, record);
+  const mayEndEarly = isDue && (sinceEffect < lagSeconds || isObjectStatus) && findSucceedingRequests(round.indicators);
+  if (mayEndEarly && (await hasViolationEnded(round, context, record, result, sinceEffect)))
+    return recordSample(
+      round,
+      { ...common, lagSeconds: sinceEffect, state: { isOwnRule, dueAt: now } },
+      { is: 'good' },
+    );
   const reading =
     isDue && sinceEffect >= lagSeconds ? await measureQuery(round, context, record, result, common.name) : undefined;
   // The cluster's API has already shown the status of the objects, so such a query can only add a doubt.
@@ -125,7 +135,7 @@ async function readQuery(
     ...(result.alarm !== undefined && { stepSeconds: windowSeconds }),
     ...(windowSeconds === 0 && { stepSeconds: scrapeSeconds }),
     state: {
-      isOwnRule: origin === 'source' && !isChildAlarm(result, record),
+      isOwnRule,
       dueAt: now + (reading?.periodSeconds ?? 0),
     },
   };
@@ -139,6 +149,32 @@ async function readQuery(
     ...indicator,
     measurements: [...measureBefore(round, result, common.name), ...after.filter(({ to }) => to <= end)],
   };
+}
+
+/**
+ * Whether a rule is no longer violated if it is evaluated over the time since the fix alone. That ends the wait for its
+ * whole window. It cannot confirm a recovery or show a failure, because a shorter window varies more than the rule allows.
+ */
+async function hasViolationEnded(
+  round: Round,
+  context: QueryContext,
+  { alert }: AlertRecord,
+  result: AlertQueryResult,
+  sinceEffect: number,
+): Promise<boolean> {
+  // A source that publishes late has nothing of that time yet.
+  if (getDelay(result) > 0) return false;
+  const maxWindowSeconds = Math.floor(Math.max(round.windowSeconds, sinceEffect / 2));
+  // A source that fails is reported when the whole window is read.
+  const readings = await readAgain(context, alert, result, { stepSeconds: slotSeconds, maxWindowSeconds }).catch(
+    () => [],
+  );
+  const isRecent = (times: readonly number[]) => isCurrent(Math.max(...times), round.now, slotSeconds / 2);
+  const hasEnded = (reading: Reading) =>
+    reading.truncated === undefined &&
+    !isRecent(listViolationTimes(reading)) &&
+    (result.rule.isObjectStatus || isRecent(listTimes(reading.series)));
+  return readings.length > 0 && readings.every(hasEnded);
 }
 
 const toUnsettled = (name: string, { rule }: AlertQueryResult): Sample => ({
@@ -162,7 +198,7 @@ async function measureQuery(
   const stepSeconds = Math.max(1, Math.floor(round.windowSeconds / samplesPerWindow));
   try {
     // This uses the threshold as it was recorded, so that raising it does not count as a recovery.
-    const readings = await readAgain(context, record.alert, result, stepSeconds, round.windowSeconds);
+    const readings = await readAgain(context, record.alert, result, { stepSeconds, minSeconds: round.windowSeconds });
     const [reading] = readings;
     if (reading === undefined) return { doubt: toUnreadable(name, `${source} no longer has it`) };
     const all = selectSince(measureReading(round, reading, name), round.rollout.effectAt ?? 0);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { AlertRule } from '../../../../../src/contracts/alerts/query.ts';
 import { secondsBetween, toMillis } from '../../../../../src/contracts/common/time.ts';
 import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
+import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
 import { at, ranAt, runToVerdict } from './fixtures.ts';
 
 interface Query {
@@ -12,16 +13,29 @@ interface Query {
   isResource?: true;
   isOtherwiseMet?: true;
   truncated?: string;
+  /** The value over a shorter window. If it is set, counted requests that had failed succeed since the fix. */
+  recent?: number | 'none';
+  isObjectStatus?: true;
   /** The times and values that the diagnosis has read. */
   diagnosed?: [number, number][];
 }
 
 /** Verifies a fix of healthy pods by the query of an alert whose notification never arrives. */
-function verify({ value, windowSeconds = 300, isResource, isOtherwiseMet, truncated, diagnosed }: Query) {
-  const queryMetrics: EvidenceClient['queryMetrics'] = async ({ query, range, stepSeconds = 5 }) => {
+function verify({
+  value,
+  windowSeconds = 300,
+  isResource,
+  isOtherwiseMet,
+  truncated,
+  diagnosed,
+  recent,
+  isObjectStatus,
+}: Query) {
+  const queryMetrics: EvidenceClient['queryMetrics'] = async ({ query, range, stepSeconds = 5, maxWindowSeconds }) => {
     const values: [number, number][] = [];
     for (let time = secondsBetween(ranAt, range.from); at(time) <= range.to; time += stepSeconds) {
-      const sample = time <= 0 ? 3 : value(time);
+      const shortened = recent === 'none' ? undefined : recent;
+      const sample = time <= 0 ? 3 : maxWindowSeconds ? shortened : value(time);
       if (sample !== undefined && (query === 'latency' || sample > 1 || isOtherwiseMet))
         values.push([toMillis(at(time)) / 1000, sample]);
     }
@@ -30,10 +44,14 @@ function verify({ value, windowSeconds = 300, isResource, isOtherwiseMet, trunca
   const measures: AlertRule['measures'] = [{ query: 'latency', threshold: { operator: '>', value: 1 } }];
   const rule: AlertRule = { origin: 'source', measures, condition: 'latency > 1 or down', labels: {}, windowSeconds };
   if (!isResource) rule.isWork = true;
+  if (isObjectStatus) rule.isObjectStatus = true;
   const values = diagnosed?.map(([time, sample]): [number, number] => [toMillis(at(time)) / 1000, sample]);
   const series = values ? [{ labels: {}, values }] : [];
   const query = { source: 'metrics', rule, series, violation: { from: at(-60), to: ranAt, value: 3 } };
-  const state = { ready: 2, source: { queryMetrics } };
+  const countRequests = createRequestCounter((from, to) =>
+    countSeconds(from, to, (second) => [5, Number(Math.abs(second + 150 - toMillis(ranAt) / 1000) < 150)]),
+  );
+  const state = { ready: 2, source: { queryMetrics, ...(recent && { countRequests }) } };
   return runToVerdict(() => state, { before: state, alert: { query } });
 }
 
@@ -63,6 +81,18 @@ test.each<[string, Query, verdict: string, notBeforeSeconds: number]>([
   const result = await verify(query);
   expect(result.verdict, result.message).toBe(verdict);
   expect(result.seconds).toBeGreaterThanOrEqual(notBeforeSeconds);
+});
+
+const lagging = (seconds: number) => (seconds < 300 ? 3 : 0.1);
+
+test.each<[string, Query, verdict: string, isPrompt: boolean]>([
+  ['is good over the time since the fix', { value: lagging, recent: 0.1 }, 'recovered', true],
+  ['is about a status that has ended', { value: lagging, recent: 'none', isObjectStatus: true }, 'recovered', true],
+  ['has too few samples for a shorter window', { value: lagging, recent: 'none' }, 'recovered', false],
+  ['stays bad', { value: () => 3, recent: 3 }, 'still_failing', false],
+])("while requests succeed, an alert's query over five minutes that %s", async (_, query, verdict, isPrompt) => {
+  const result = await verify(query);
+  expect([result.verdict, result.seconds <= 100], result.message).toEqual([verdict, isPrompt]);
 });
 
 test('after a late approval, the pauses that the diagnosis saw still count', async () => {
