@@ -6,6 +6,8 @@ import { TemporaryChange } from '../remediation/temporary-change.ts';
 
 /** The most releases in each list. */
 export const maxEarlierReleases = 100;
+/** The most workloads with another fault. */
+export const maxOtherFaults = 20;
 
 /** What a later diagnosis learns from an incident's verified recovery. */
 const VerifiedRecovery = z.strictObject({
@@ -38,5 +40,7 @@ export const EarlierResults = z.strictObject({
   recovery: VerifiedRecovery.optional(),
   /** The fixes in the same place that are temporary, or were until recently. The latest is first. */
   temporaryFixes: z.array(TemporaryFix).optional(),
+  /** The workloads that still failed after a fix that was not for them. They need not have an alert. */
+  otherFaults: z.array(Resource).max(maxOtherFaults).optional(),
 });
 export type EarlierResults = z.infer<typeof EarlierResults>;

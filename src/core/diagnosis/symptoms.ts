@@ -55,16 +55,20 @@ export function resolveScope({ reads }: ClusterStateRecord, { alerts, earlier: _
   return { ...(namespace !== undefined && { namespace }), ...(disabledCauses && { disabledCauses }) };
 }
 
-/** Finds the resources of alerts in the evidence. */
+/** Finds the resources of alerts in the evidence, and the workloads whose faults have kept the incident from ending. */
 export function locateAlerts(graph: Graph, { alerts = [], earlier }: Symptoms): Alerting {
   const distinct = new Map(alerts.map(listReadings).map((readings) => [readings.map(toTargetKey).join(), readings]));
   const located = [...distinct.values()].flatMap((readings) => locateFirst(graph, readings) ?? []);
+  const remaining = (earlier?.otherFaults ?? [])
+    .map((resource) => ({ resource, ...locateSubject(graph, resource) }))
+    .filter(({ notExamined }) => notExamined === undefined);
   const firing = alerts.filter(({ isResolved }) => !isResolved);
-  const subjects = [...new Map(located.map((subject) => [toTargetKey(subject.resource), subject])).values()].map(
-    (subject) =>
-      subject.members && firing.length > 0
-        ? { ...subject, objects: selectSuspectMembers(graph, subject.members, dateAlerts(firing, graph.record.at)) }
-        : subject,
+  const subjects = [
+    ...new Map([...located, ...remaining].map((subject) => [toTargetKey(subject.resource), subject])).values(),
+  ].map((subject) =>
+    subject.members && firing.length > 0
+      ? { ...subject, objects: selectSuspectMembers(graph, subject.members, dateAlerts(firing, graph.record.at)) }
+      : subject,
   );
   return {
     firing,

@@ -1,6 +1,11 @@
 import { likelySuspect, type ReleaseRef, type Suspect } from '../../../contracts/changes/suspect.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
-import { type EarlierResults, maxEarlierReleases } from '../../../contracts/diagnosis/earlier-results.ts';
+import {
+  type EarlierResults,
+  maxEarlierReleases,
+  maxOtherFaults,
+} from '../../../contracts/diagnosis/earlier-results.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
@@ -24,12 +29,19 @@ export async function loadEarlierResults(
     .filter(({ isRollback }) => !isRollback)
     .filter(({ verdict }) => isHealthyAgain(verdict))
     .sort((a, b) => secondsBetween(a.checkedAt, b.checkedAt));
+  const otherFaults = verifications.flatMap(({ value }) => listOtherFaults(value)).slice(-maxOtherFaults);
   return {
     openedAt,
     healthyReleases: toReleases(suspects.filter(({ wasHealthyAfter }) => wasHealthyAfter)),
     recovery: latest && toRecovery(latest, suspects),
+    ...(otherFaults.length > 0 && { otherFaults }),
   };
 }
+
+const listOtherFaults = ({ indicators }: Verification): Resource[] =>
+  indicators.flatMap(({ relation, resource, measurements }) =>
+    relation === 'other_fault' && resource && measurements.at(-1)?.is === 'bad' ? resource : [],
+  );
 
 const toRecovery = (verification: Verification, suspects: readonly Suspect[]): EarlierResults['recovery'] => ({
   since: addSeconds(verification.checkedAt, -verification.settings.stabilityWindowSeconds),

@@ -100,6 +100,7 @@ export function describeHandover(facts: OverviewFacts) {
   if (waiting) {
     const reason = facts.canQuote ? `${describeLatestCheck(facts, waiting)} ` : '';
     const text = `${reason}Mendgate ends the incident when the other fault has ended.`;
+    if (!incident.waitEndsAt) commands.unshift(formatCommand('mendgate incidents investigate', incident.id));
     return { state: 'escalated', label: 'Another fault remains', text, commands } as const;
   }
   // An alert that resolved while the fix was in place suggests that the problem is over.

@@ -194,6 +194,19 @@ describe('a second fault without an alert', () => {
     expect(server.appliedCount()).toBe(1);
   });
 
+  test.each(['a user', 'its alert'])('gets a plan in an investigation that %s starts', async (starter) => {
+    const server = await start(['checkout'], memory);
+    await server.fire(cart);
+    const { incident } = await server.fix('cart', cart);
+    if (starter === 'a user') await server.command(incident.id, 'investigate', {});
+    else await server.fire(cart);
+    await server.pass(300);
+    await server.resolve(cart);
+    await server.pass(600);
+    const { id, status } = (await server.fix('checkout')).incident;
+    expect([id, status]).toEqual([incident.id, expect.toSatisfy(isHealthyAgain)]);
+  });
+
   test.each<[string, string, Surroundings]>([
     ['is not part of the application', 'search', {}],
     ['is hours older', 'checkout', { secondsAgo: 10_800 }],
