@@ -2,7 +2,7 @@
 import type { Indicator, Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { getChanceOfRise } from './significance.ts';
 import { minFailures } from './slots.ts';
-import { count, isBad, selectBefore, selectLastRun, selectSince, sumFailures } from './timeline.ts';
+import { count, isBad, selectBefore, selectFailure, selectLastRun, selectSince, sumFailures } from './timeline.ts';
 
 /** What a disturbance has broken can take this long to come back, as a pod does that waits to restart. */
 export const lingeringSeconds = 240;
@@ -33,14 +33,17 @@ export const wasDisturbed = (evidence: RecoveryEvidence): boolean => findDisturb
 /** A control must have changed. One that fails as it did before the fix has a problem of its own. */
 function showsDisturbance({ relation, kind, measurements }: Indicator): boolean {
   if (relation !== 'control') return false;
-  const [before, bad] = [selectBefore(measurements), selectSince(measurements, 0).filter(isBad)];
+  const [before, after] = [selectBefore(measurements), selectSince(measurements, 0)];
+  const bad = after.filter(isBad);
   if (bad.length === 0 || !measurements.some(({ is, total }) => is === 'good' && total !== 0)) return false;
   if (kind !== 'requests') return !before.some(isBad);
   // Its usual share makes a slot bad now and then.
-  if (Math.round(sumFailures(bad)) < minFailures) return false;
-  if (!before.some(isBad) || hasJustBegun(before)) return true;
-  return getChanceOfRise(count(before.filter(isBad)), count(bad)) < riseChance;
+  if (areStrays(bad)) return false;
+  if (areStrays(before.filter(isBad)) || hasJustBegun(before)) return true;
+  return getChanceOfRise(count(selectFailure(before)), count(selectFailure(after))) < riseChance;
 }
+
+const areStrays = (bad: readonly Measurement[]): boolean => Math.round(sumFailures(bad)) < minFailures;
 
 /** Whether a control was good until one spell of failures that goes on at the fix. */
 function hasJustBegun(before: readonly Measurement[]): boolean {

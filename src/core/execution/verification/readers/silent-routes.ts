@@ -89,9 +89,10 @@ export function recordTraffic(
   return {
     routes: traffic.routes.map((item) => ({
       ...item,
-      answeredAt: Math.max(item.answeredAt ?? 0, latest.get(item.route) ?? 0),
+      // An earlier time can lie ahead if the clock has been set back.
+      answeredAt: Math.min(readUntil, Math.max(item.answeredAt ?? 0, latest.get(item.route) ?? 0)),
     })),
-    readUntil: Math.max(traffic.readUntil, readUntil),
+    readUntil,
   };
 }
 
