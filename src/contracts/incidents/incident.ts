@@ -65,7 +65,7 @@ export const Incident = z.strictObject({
   status: IncidentStatus,
   /** Set if its last recovery left a cause in place. */
   isMitigated: z.literal(true).optional(),
-  /** Set with `escalated` while only another incident delays its recovery. Until then, users see the status `waiting`. */
+  /** Set with `escalated` while only another incident delays its recovery, or its failure may be ending. Until then, users see the status `waiting`. */
   waitEndsAt: Instant.optional(),
   /** Set with `escalated` if nothing needs doing. The incident then only stays visible until its alerts resolve. */
   needsNoAction: z.literal(true).optional(),

@@ -220,6 +220,10 @@ export function mayBeMasked({ verdict, indicators }: Pick<Verification, 'verdict
   return verdict === 'still_failing' && indicators.some(hasImproved);
 }
 
+/** Lists the indicators of the other faults that went on at the latest check. */
+export const listOtherFaults = ({ indicators }: Pick<Verification, 'indicators'>): Indicator[] =>
+  indicators.filter(({ relation, measurements }) => relation === 'other_fault' && measurements.at(-1)?.is === 'bad');
+
 /**
  * Whether a fix that is still failing may be one of several that the incident needs. It then counts as no failure, and
  * shares the credit if a later fix ends the incident.
@@ -229,9 +233,7 @@ export function mayHaveHelped(
 ): boolean {
   const { verdict, reason, indicators, rollout, otherFix } = verification;
   if (verdict !== 'still_failing' || reason === 'relapse') return false;
-  const hasOtherFault = indicators.some(
-    ({ relation, measurements }) => relation === 'other_fault' && measurements.at(-1)?.is === 'bad',
-  );
+  const hasOtherFault = listOtherFaults({ indicators }).length > 0;
   const hasTakenEffect = rollout.effectAt !== undefined;
   return mayBeMasked(verification) || hasOtherFault || otherFix !== undefined || !hasTakenEffect;
 }

@@ -17,7 +17,7 @@ export interface Escalation {
   severity?: Severity | undefined;
   /** Notifies nobody, because another incident has reported the same problem. */
   isSilent?: boolean;
-  /** Set if only another incident delays the recovery. Until then, users see the status `waiting`, and no escalation. */
+  /** Set if the incident may soon end by itself. Until then, users see the status `waiting`, and no escalation. */
   waitEndsAt?: Incident['waitEndsAt'];
 }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { findEndingAfterFix } from '../incidents/ended-failure.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
 import { concludesNoAction } from '../incidents/no-action.ts';
 import { buildFollowUpRow } from '../incidents/past-incidents.ts';
@@ -10,7 +11,7 @@ import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /**
  * Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. If there is no
- * plan because nothing needs doing, the incident says that instead.
+ * plan because nothing needs doing, the incident says that instead. If an earlier fix has worked after all, it ends.
  */
 export const escalateIncident = defineStep({
   id: 'escalate-incident',
@@ -28,16 +29,18 @@ export const escalateIncident = defineStep({
       const followUp = InvestigationState.safeParse(input.state).data?.followUp;
       const reason = followUp ? `after another investigation: ${latest}` : latest;
       const needsNoAction = failure === undefined && concludesNoAction(stored.value);
+      const afterFix = failure === undefined ? await findEndingAfterFix(store, stored.value, reason, now) : undefined;
       const ending = await buildEnding(
         store,
         stored,
-        { status: 'escalated', reason, needsNoAction },
+        afterFix ?? { status: 'escalated', reason, needsNoAction },
         fromStep('escalate-incident', now),
       );
       const writes = [buildFollowUpRow('summarize', stored.value, now)];
       if (followUp) writes.push(buildFollowUpRow('index', stored.value, now));
       // A step that fails permanently would fail again, so only the next alert restarts that investigation.
-      if (stored.value.dirty && failure === undefined) writes.push(await queueReconciliation(store, input));
+      if (afterFix || (stored.value.dirty && failure === undefined))
+        writes.push(await queueReconciliation(store, input));
       return { output: { status: 'escalated' }, ...combine(ending, { writes }) };
     });
   },

@@ -8,6 +8,7 @@ import type { ProposedFinding } from '../../../src/contracts/llm/investigation.t
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { requireIncident } from '../../../src/core/incidents/transitions.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
 import { schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';
 import { createLocalLlm } from '../../../src/runtime/local/llm.ts';
 import { listNotices } from '../notices.ts';
@@ -42,6 +43,8 @@ export interface ModelOptions {
   /** Returns why the API server refuses a patch. */
   refuse?: (patch: string) => string | false;
   configure?: (config: DefaultConfig) => void;
+  /** The evidence sources of the cluster. */
+  sources?: EvidenceClient[];
   /** How many reads the model makes first. Each takes 90 seconds. */
   slowReads?: number;
   /** The number of the answer during which another alert joins the incident. */
@@ -63,6 +66,7 @@ export async function startWithModel({
   isKnown = false,
   refuse = () => false,
   configure,
+  sources,
   slowReads = 0,
   staleAt,
   prepare,
@@ -105,6 +109,7 @@ export async function startWithModel({
     wrapPorts: (ports) => ({
       ...ports,
       llm: createLocalLlm(model.env),
+      ...(sources && { evidence: { open: async () => sources } }),
       clusters: {
         async open(...args) {
           // Steps of two passes are told apart by their start times.

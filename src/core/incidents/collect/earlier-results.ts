@@ -1,5 +1,4 @@
 import { likelySuspect, type ReleaseRef, type Suspect } from '../../../contracts/changes/suspect.ts';
-import type { Resource } from '../../../contracts/common/resource.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import {
   type EarlierResults,
@@ -8,7 +7,7 @@ import {
 } from '../../../contracts/diagnosis/earlier-results.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
-import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { listOtherFaults, type Verification } from '../../../contracts/remediation/verification.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
@@ -29,7 +28,10 @@ export async function loadEarlierResults(
     .filter(({ isRollback }) => !isRollback)
     .filter(({ verdict }) => isHealthyAgain(verdict))
     .sort((a, b) => secondsBetween(a.checkedAt, b.checkedAt));
-  const otherFaults = verifications.flatMap(({ value }) => listOtherFaults(value)).slice(-maxOtherFaults);
+  const otherFaults = verifications
+    .flatMap(({ value }) => listOtherFaults(value))
+    .flatMap(({ resource }) => resource ?? [])
+    .slice(-maxOtherFaults);
   return {
     openedAt,
     healthyReleases: toReleases(suspects.filter(({ wasHealthyAfter }) => wasHealthyAfter)),
@@ -37,11 +39,6 @@ export async function loadEarlierResults(
     ...(otherFaults.length > 0 && { otherFaults }),
   };
 }
-
-const listOtherFaults = ({ indicators }: Verification): Resource[] =>
-  indicators.flatMap(({ relation, resource, measurements }) =>
-    relation === 'other_fault' && resource && measurements.at(-1)?.is === 'bad' ? resource : [],
-  );
 
 const toRecovery = (verification: Verification, suspects: readonly Suspect[]): EarlierResults['recovery'] => ({
   since: addSeconds(verification.checkedAt, -verification.settings.stabilityWindowSeconds),

@@ -60,6 +60,10 @@ export function describeHandover(facts: OverviewFacts) {
       text: 'Alerts may have been missed. Read the rejected deliveries, correct the sender or the mapping, and replay those that were stored.',
       commands: ['mendgate alerts dead-letters list'],
     };
+  if (incident.waitEndsAt && plans.length === 0) {
+    const text = `The failure may have ended after the last fix. If it has not by ${formatUtcMinute(incident.waitEndsAt)}, Mendgate escalates the incident.`;
+    return { state: 'escalated', label: 'Checking the last fix', text, commands } as const;
+  }
   if (isTestIncident(incident) && plans.length === 0)
     return { state: 'escalated' as const, label: 'Test alert', text: 'No action is needed.', commands: [] };
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');

@@ -14,6 +14,7 @@ import { keys } from '../../platform/store/keys.ts';
 import { queueReconciliation } from '../../platform/store/outbox.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { checkUnchanged, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { buildFailureEnd } from '../ended-failure.ts';
 import { planFollowUp } from '../follow-up.ts';
 import { buildOutcome } from '../outcome.ts';
 import { buildFollowUpRow } from '../past-incidents.ts';
@@ -142,13 +143,13 @@ async function buildLateVerdict(
   const { outcome } = remediation;
   const writes = [updateItem(schemas.remediation, records.remediation, remediation)];
   if (verification.reason === 'overturned')
-    return {
+    return combine(await buildFailureEnd(store, records.incident, verification, fromStep(step, now)), {
       writes: [
         ...writes,
         await queueReconciliation(store, { ...remediation, now }),
         buildFollowUpRow('index', records.incident.value, now),
       ],
-    };
+    });
   if (outcome === 'recurred') {
     const withdrawal = [
       ...(await buildSuspension(store, records.measured, now)),

@@ -292,7 +292,7 @@ export async function runToVerdict(getState: (seconds: number) => Partial<Shop>,
     const verification = await check(toMoment(shop(getState(seconds)), seconds));
     const { verdict, reason, message, nextCheckAt = at(7200) } = verification;
     if (!isStillMeasured(verification))
-      return { verdict, reason, message, seconds, ...concludeVerification(toPlan(fix), verification) };
+      return { verdict, reason, message, seconds, ...concludeVerification({ plan: toPlan(fix) }, verification) };
     seconds = secondsBetween(ranAt, nextCheckAt);
   }
   throw new Error('There was no verdict within two hours.');
