@@ -90,6 +90,8 @@ const Change = (change: TemporaryChange): ReactNode => (
   </>
 );
 
+const Made = ({ since }: TemporaryChange): ReactNode => <Time at={since} />;
+
 const Status = ({ end, since, remindAt = since }: TemporaryChange): ReactNode =>
   end ? (
     <>
@@ -115,7 +117,7 @@ export function ChangeTable(props: TableHeading & { query: QueryState<readonly T
         Change,
         Reason: describeReason,
         Owner: ({ owner = 'Nobody' }) => owner,
-        Made: ({ since }) => <Time at={since} />,
+        Made,
         Status,
       }}
     />

@@ -237,7 +237,10 @@ describe('a fix of a Helm release', () => {
     edit(server, 'helm', '/spec/template/spec/containers/0/env', env);
     await pass(server, 300);
     const params = { container: 'app', name: 'CACHE_URL', value: 'redis://cache:6379' };
-    await administer(server, 'POST', '/proposals', { ...shop, proposals: [propose('workload.set-env', 'cart', params)] });
+    await administer(server, 'POST', '/proposals', {
+      ...shop,
+      proposals: [propose('workload.set-env', 'cart', params)],
+    });
     await approveNext(server);
     const change = await untilListed(server);
     await pass(server, day);
