@@ -19,6 +19,8 @@ const maxBodyBytes = 1024 * 1024;
 const maxBodyMs = 1000;
 /** No further request begins after this time. It is less than the timeout, because a request that was given up may still run. */
 const maxBatchMs = 3000;
+/** After this many failures in a row, more requests would only add to the load of a service that is down. */
+const maxFailures = 5;
 /** These errors show a lack on this machine. */
 const localErrors: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'EADDRNOTAVAIL']);
 
@@ -29,9 +31,13 @@ export async function sendRequests(address: RequestAddress, count: number): Prom
   const socket = buildSocketOptions(endpoint, async () => resolved);
   const results: RequestResult[] = [];
   const deadline = performance.now() + maxBatchMs;
-  while (results.length < count && performance.now() < deadline) results.push(await send(address, socket));
+  while (results.length < count && performance.now() < deadline && !isDown(results))
+    results.push(await send(address, socket));
   return results;
 }
+
+const isDown = (results: readonly RequestResult[]): boolean =>
+  results.length >= maxFailures && results.slice(-maxFailures).every(([status]) => status === 0 || status >= 500);
 
 /** The name is resolved once and ahead of the requests, so that a slow or failing DNS does not count against the service. */
 async function resolveHost({ url, source }: RequestAddress) {

@@ -161,6 +161,9 @@ export function formatAddress(spec: ConnectionSpec): string {
   }
 }
 
+/** Returns the base URL of an HTTP connection, which its address starts with. */
+export const getBaseUrl = ({ address }: ConnectionInfo): string => address.split(', ', 1).join('');
+
 /** Whether an owner lets Mendgate run a model's statement on a connection. */
 export const allowsModelSql = (spec: ConnectionSpec): boolean => 'allowModelSql' in spec && spec.allowModelSql === true;
 

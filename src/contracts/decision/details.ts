@@ -34,7 +34,8 @@ function describeReversal({ reverses }: Plan): string | undefined {
 }
 
 const describeOwnRequests = ({ address }: Plan): string | undefined =>
-  address && `Mendgate sends about one GET a second to ${address.url} until it has a verdict.`;
+  address &&
+  `Unless users' requests can give the verdict, Mendgate sends up to one GET a second to ${address.url} until it has one.`;
 
 function describeOrigin({ origin = 'rules', opinion, runbook }: Plan): string {
   if (opinion?.verdict === 'recommended') return 'the rules, recommended by the LLM';

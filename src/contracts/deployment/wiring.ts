@@ -59,6 +59,7 @@ export const bulkheadPorts = [
   'git',
   'docker',
   'connectors',
+  'prober',
   'channels',
   'email',
   'llm',

@@ -10,6 +10,8 @@ export const RequestAddress = z.strictObject({
   url: z.string().max(2000),
   /** What names it: a probe that verifies the plan, a stored service manifest, or an alert. An alert is untrusted. */
   source: z.enum(['probe', 'manifest', 'alert']),
+  /** The name of the plan's target, under which its service may get requests at other addresses. */
+  service: z.string().optional(),
   /** The statuses that count as a success besides a redirect. Defaults to 200-299. */
   status: z.array(z.int()).max(20).optional(),
   /** A slower answer is a failure. */
@@ -40,13 +42,11 @@ export type RequestBatch = z.infer<typeof RequestBatch>;
 export const SentRequests = z.strictObject({
   sentAt: Instant,
   batches: z.array(RequestBatch),
-  /** In the record of a host: until when requests to it are in progress, or have to wait after the last ones. */
-  pausedUntil: Instant.optional(),
 });
+export type SentRequests = z.infer<typeof SentRequests>;
 
 /** A request that has no answer after this long is given up. */
 export const requestTimeoutMs = 5000;
-export type SentRequests = z.infer<typeof SentRequests>;
 
 /** A message on the probe queue that asks for the requests of a waiting plan. It is dropped after `until`. */
 export const RequestJob = z.strictObject({ tenant: z.string(), address: RequestAddress, until: Instant });

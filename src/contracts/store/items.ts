@@ -252,8 +252,11 @@ export type QuotaUse = z.infer<typeof QuotaUse>;
 
 /** The work that has a turn on a target, and the work that waits for one. Each entry expires at `until`. */
 export const Turns = z.strictObject({
-  holders: z.array(z.strictObject({ id: z.string(), until: Instant })),
+  /** A holder that `isResting` has ended its work, and keeps others away so that the target can rest. */
+  holders: z.array(z.strictObject({ id: z.string(), until: Instant, isResting: z.literal(true).optional() })),
   waiting: z.array(z.strictObject({ id: z.string(), order: z.string(), until: Instant })),
+  /** The day of the last use. A time would change the index with each turn. */
+  usedOn: z.string().optional(),
 });
 export type Turns = z.infer<typeof Turns>;
 

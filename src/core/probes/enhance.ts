@@ -205,7 +205,8 @@ async function readService(run: Run, call: ServiceRead & { tool: keyof typeof se
   const service = run.manifest.services.find(({ name }) => name === call.service);
   if (service === undefined) return { type: 'notice', from, text: 'The manifest has no such service.' };
   if (call.tool === 'logs' && !run.sendLogs) return { type: 'notice', from, text: logsWithheld };
-  const fresh = call.tool === 'probe' && run.live ? await probeService(run.live, service) : undefined;
+  const live = run.live && (await createProbeContext(run.live.ports, run.tenant, run.manifest.timeoutSeconds));
+  const fresh = call.tool === 'probe' && live ? await probeService(live, service) : undefined;
   const probes = (fresh ?? findResult(run, service.name))?.probes ?? [];
   const lines = probes.flatMap(({ output = '', dom = '', ...result }) => {
     if (call.tool === 'probe') return JSON.stringify(run.sendLogs ? result : omitOutput(result));

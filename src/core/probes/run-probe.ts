@@ -1,15 +1,15 @@
 import { CredentialMask } from '../../contracts/common/credential-mask.ts';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, PostponedError, toMendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
-import { secondsBetween } from '../../contracts/common/time.ts';
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import { classifyError } from '../diagnosis/causes/services/causes.ts';
 import { maskText } from '../platform/common/masking.ts';
 import type { Ports } from '../platform/ports/ports.ts';
-import type { Prober } from '../platform/ports/probes.ts';
+import { type Prober, type ServiceTurn, sendInTurn } from '../platform/ports/probes.ts';
 import { loadCommandGuard } from '../policy/command-guard/guard.ts';
 import {
   type Evaluation,
@@ -20,6 +20,7 @@ import {
   evaluateHttp,
   evaluatePage,
 } from './evaluate.ts';
+import { toServiceName } from '../platform/common/service-names.ts';
 
 /** A certificate that expires sooner counts as degraded, unless its probe has `minDays`. */
 const certificateMinDays = 14;
@@ -32,13 +33,21 @@ export interface ProbeContext {
   ports: ProbePorts;
   tenant: string;
   settings: ProbeSettings;
+  purpose: ServiceTurn<unknown>['purpose'];
+  /** A probe whose service has not been free by this time is not sent. */
+  waitUntil: Instant;
 }
 
 /** A result and, for a browser probe, what was captured. */
 export interface ProbeOutcome {
   result: ProbeResult;
   page?: { screenshot: Uint8Array; dom: string };
+  /** Set if the probe was not sent, to spare its service. Its status is then unknown. */
+  isPostponed?: true;
 }
+
+/** An evaluation with the time that its probe took, without the wait for its turn. */
+type Attempt = Evaluation & { latencyMs: number; isPostponed?: true };
 
 const secretReference = /\$\{secret:(\w+)\}/g;
 const maxOutputLines = 200;
@@ -51,16 +60,85 @@ export async function prepareProbes({ ports, tenant }: ProbeContext, probes: rea
   if (types.has('command')) await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value);
 }
 
-/** Runs one probe and redacts what it saw. Failures are part of the result and are not thrown. */
-export async function runProbe(context: ProbeContext, probe: Probe): Promise<ProbeOutcome> {
-  const { clock, prober } = context.ports;
+/**
+ * Runs the probes of one service, and redacts what they saw. Those that send requests run one after the other, internal
+ * ones first. After one has timed out, the others are not sent, so that a hung service gets one request and costs one timeout.
+ *
+ * @returns The outcomes in the order of the probes. Failures are part of them and are not thrown.
+ */
+export async function runServiceProbes(
+  context: ProbeContext,
+  service: string,
+  probes: readonly Probe[],
+): Promise<ProbeOutcome[]> {
+  const outcomes: ProbeOutcome[] = [];
+  const { requests = [], others = [] } = Object.groupBy(probes.entries(), ([, probe]) =>
+    isRequest(probe) ? 'requests' : 'others',
+  );
+  requests.sort(([, a], [, b]) => Number(a.scope === 'external') - Number(b.scope === 'external'));
+  async function sendRequests(): Promise<void> {
+    let hasTimedOut = false;
+    for (const [index, probe] of requests) {
+      const outcome: ProbeOutcome = hasTimedOut ? redact(probe, skipped) : await runProbe(context, service, probe);
+      hasTimedOut ||= outcome.result.cause === 'probe.timeout';
+      outcomes[index] = outcome;
+    }
+  }
+  const checks = others.map(async ([index, probe]) => {
+    outcomes[index] = await runProbe(context, service, probe);
+  });
+  await Promise.all([sendRequests(), ...checks]);
+  return outcomes;
+}
+
+/** Whether a probe makes its service work. The others only connect, or ask a name server or the container runtime. */
+const isRequest = (probe: Probe): boolean => 'url' in probe || probe.type === 'command';
+
+const skipped: Attempt = {
+  status: 'unknown',
+  message: 'not sent, because another probe of the service timed out',
+  hint: 'It runs again when the service answers.',
+  latencyMs: 0,
+  isPostponed: true,
+};
+
+async function runProbe(context: ProbeContext, service: string, probe: Probe): Promise<ProbeOutcome> {
   const secrets = new Map<string, string>();
-  const startedAt = clock.now();
-  const evaluation = await resolveSecrets(prober, probe, secrets)
-    .then((resolved) => observe(context, resolved))
-    .catch(evaluateError);
-  const latencyMs = Math.round(evaluation.page?.latencyMs ?? secondsBetween(startedAt, clock.now()) * 1000);
-  const { page, output, container, message, ...rest } = checkLatency(probe, evaluation, latencyMs);
+  const attempt = await resolveSecrets(context.ports.prober, probe, secrets)
+    .then((resolved) => observeInTurn(context, service, resolved))
+    .catch((error): Attempt => {
+      // An error of Mendgate's own says nothing about the service.
+      const { message, hint } = toMendgateError(error);
+      return {
+        status: 'unknown',
+        message,
+        hint,
+        latencyMs: 0,
+        ...(error instanceof PostponedError && { isPostponed: true }),
+      };
+    });
+  return redact(probe, attempt, secrets);
+}
+
+function observeInTurn(context: ProbeContext, service: string, probe: Probe): Promise<Attempt> {
+  const { ports, purpose, waitUntil, settings } = context;
+  const { clock, prober } = ports;
+  const { timeoutSeconds = settings.timeoutSeconds } = probe;
+  async function send(): Promise<Attempt> {
+    const startedAt = clock.now();
+    const evaluation = await observe(context, probe, timeoutSeconds).catch(evaluateError);
+    const latencyMs = Math.round(evaluation.page?.latencyMs ?? secondsBetween(startedAt, clock.now()) * 1000);
+    return { ...checkLatency(probe, evaluation, latencyMs), latencyMs };
+  }
+  if (!isRequest(probe)) return send();
+  const names = [service.toLowerCase(), ...('url' in probe ? [toServiceName(probe.url)] : [])];
+  const maxWaitSeconds = Math.max(0, secondsBetween(clock.now(), waitUntil));
+  const listDurations = ({ latencyMs }: Attempt) => [latencyMs / 1000];
+  return sendInTurn(prober, { names, purpose, maxWaitSeconds, timeoutSeconds, listDurations }, send);
+}
+
+function redact(probe: Probe, attempt: Attempt, secrets = new Map<string, string>()): ProbeOutcome {
+  const { page, output, container, message, latencyMs, isPostponed, ...rest } = attempt;
   const mask = new CredentialMask(...secrets.values());
   // A container probe can read the log of the server itself, which prints the owner's link when it starts.
   const clean = (text: string) =>
@@ -79,7 +157,11 @@ export async function runProbe(context: ProbeContext, probe: Probe): Promise<Pro
     const health = container.health && { ...container.health, output: cleanLine(container.health.output) };
     result.container = { ...container, error: cleanLine(container.error), ...(health && { health }) };
   }
-  return { result, ...(page && { page: { screenshot: page.screenshot, dom: clean(page.dom) } }) };
+  return {
+    result,
+    ...(isPostponed && { isPostponed }),
+    ...(page && { page: { screenshot: page.screenshot, dom: clean(page.dom) } }),
+  };
 }
 
 function formatTarget(probe: Probe): string {
@@ -106,9 +188,8 @@ function keepLastLines(text: string): string {
   return lines.map((line) => truncateText(line, maxLineLength)).join('\n');
 }
 
-async function observe(context: ProbeContext, probe: Probe): Promise<Evaluation> {
+async function observe(context: ProbeContext, probe: Probe, timeout: number): Promise<Evaluation> {
   const { prober, clock } = context.ports;
-  const timeout = probe.timeoutSeconds ?? context.settings.timeoutSeconds;
   switch (probe.type) {
     case 'http':
       return evaluateHttp(probe, await prober.request(probe, timeout));

@@ -1,12 +1,15 @@
 import pMap from 'p-map';
+import { addSeconds } from '../../contracts/common/time.ts';
 import { listProbes, type Service, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { Issue, ProbeReport, ProbeStatus, ServiceFix, ServiceResult } from '../../contracts/probes/report.ts';
 import { diagnoseServices } from './diagnose.ts';
 import { getServiceStatus } from './evaluate.ts';
-import { type ProbeContext, type ProbePorts, prepareProbes, runProbe } from './run-probe.ts';
+import { type ProbeContext, type ProbePorts, prepareProbes, runServiceProbes } from './run-probe.ts';
 
 /** How many services are probed at once. */
 const concurrency = 50;
+/** The probes of one run wait this long for their turns. It covers the default timeout and the rest that follows it. */
+const maxWaitSeconds = 90;
 
 /** A report and the files that it refers to by name. */
 export interface ProbeRun {
@@ -19,27 +22,32 @@ export interface ProbeRequest {
   tenant: string;
   id: string;
   manifest: ServiceManifest;
+  /** These services are probed before the others, and before any routine probe of another run. */
+  urgent?: readonly string[] | undefined;
   onResult?: ((result: ServiceResult) => void) | undefined;
 }
 
 /** Probes all services of a manifest and diagnoses the failures. It stores nothing and needs no LLM. */
 export async function runProbes(ports: ProbePorts, request: ProbeRequest): Promise<ProbeRun> {
-  const { tenant, id, manifest } = request;
+  const { tenant, id, manifest, urgent = [] } = request;
   const context = await createProbeContext(ports, tenant, manifest.timeoutSeconds);
   const { settings } = context;
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
   const attachments: ProbeRun['attachments'] = new Map();
   await prepareProbes(context, manifest.services.flatMap(listProbes));
   const at = ports.clock.now();
-  const services = await pMap(
-    manifest.services,
+  const isUrgent = ({ name }: Service) => urgent.includes(name);
+  const results = await pMap(
+    manifest.services.toSorted((a, b) => Number(isUrgent(b)) - Number(isUrgent(a))),
     async (service) => {
-      const result = await probeService(context, service, attachments);
+      const purpose = isUrgent(service) ? 'incident' : 'routine';
+      const result = await probeService({ ...context, purpose }, service, attachments);
       request.onResult?.(result);
-      return result;
+      return [service, result] as const;
     },
     { concurrency },
-  );
+  ).then((entries) => new Map(entries));
+  const services = manifest.services.flatMap((service) => results.get(service) ?? []);
   const issues = diagnoseServices(manifest, services, { at, settings, guardrails });
   return {
     report: { schema: 'mendgate.probe-report/1', id, manifest: manifest.name, at, ...summarize(services, issues) },
@@ -54,16 +62,17 @@ export async function createProbeContext(
   timeoutSeconds?: number,
 ): Promise<ProbeContext> {
   const { value } = await ports.settings.read(tenant, 'probes');
-  return { ports, tenant, settings: { ...value, timeoutSeconds: timeoutSeconds ?? value.timeoutSeconds } };
+  const settings = { ...value, timeoutSeconds: timeoutSeconds ?? value.timeoutSeconds };
+  return { ports, tenant, settings, purpose: 'incident', waitUntil: addSeconds(ports.clock.now(), maxWaitSeconds) };
 }
 
-/** Runs a service's probes at once, so that a hung service costs one timeout. Adds captured pages to `attachments`. */
+/** Runs a service's probes, and adds captured pages to `attachments`. */
 export async function probeService(
   context: ProbeContext,
   service: Service,
   attachments: ProbeRun['attachments'] = new Map(),
 ): Promise<ServiceResult> {
-  const outcomes = await Promise.all(listProbes(service).map((probe) => runProbe(context, probe)));
+  const outcomes = await runServiceProbes(context, service.name, listProbes(service));
   const probes = outcomes.map(({ result, page }, index) => {
     if (page === undefined) return result;
     const screenshot = `${service.name}-${index + 1}.png`;

@@ -61,7 +61,10 @@ async function probeManifest(
   const { tenant, run: id } = ref;
   const [state, record] = await Promise.all([loadState(store, ref), loadRun(store, ref)]);
   if (record === undefined || state?.value.running !== id) return;
-  const result = await runProbes(ports, { tenant, id, manifest });
+  // Slow services on a shared host can use up the time of a run. Those that were left out go first in the next.
+  const latest = state.value.latest && (await loadRun(store, { ...ref, run: state.value.latest.id }));
+  const urgent = latest?.value.services.filter(({ status }) => status === 'unknown').map(({ name }) => name);
+  const result = await runProbes(ports, { tenant, id, manifest, urgent });
   const completion = await storeResult(ports, tenant, record, result);
 
   const { failureThreshold } = (await ports.settings.read(tenant, 'probes')).value;

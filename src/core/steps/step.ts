@@ -24,7 +24,7 @@ export interface Step<N extends StepId, I, O extends Json> {
 }
 
 /** The ports through which text enters or leaves Mendgate. Other steps only handle text that is already masked. */
-const textPorts = [...bulkheadPorts, 'parser', 'prober'];
+const textPorts = [...bulkheadPorts, 'parser'];
 
 /**
  * Defines a step. `name` is its state name in the state machine. The id, file name and function name must be derived

@@ -6,6 +6,7 @@ import { describeStopRequest } from '../../contracts/incidents/control.ts';
 import { isHealthyAgain, type Remediation, type StopRequest } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, isVerdictWatched, type Verification } from '../../contracts/remediation/verification.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
+import { sendRequestsBetweenChecks } from '../execution/verification/readers/own-requests.ts';
 import {
   getTimeUntilCheck,
   getWaitSeconds,
@@ -30,7 +31,6 @@ import { shareCredit } from '../learning/shared-credit.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit, readReceipt } from '../platform/store/commit.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
-import { sendDueRequests } from '../probes/own-requests/send.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'verify-recovery';
@@ -99,8 +99,7 @@ async function runRound(ports: StepPorts<typeof id>, input: RoundInput): Promise
   const latest = records.watch?.value ?? verification;
   const awaitsAlert = verification.phase === 'verifying' && verification.reason === 'alert';
   if (getTimeUntilCheck(latest, now) > 0 && (!awaitsAlert || (await findFiringAlert(store, incident.value)))) {
-    if (status === 'verifying' && measured.plan.address)
-      await sendDueRequests(ports, tenant, measured.plan.address, ports.clock.now());
+    if (status === 'verifying') await sendRequestsBetweenChecks(ports, measured, verification);
     return toOutput('continue', getWaitSeconds(latest, now));
   }
   return recordCheck(ports, input, records, await runCheck(ports, records, settings));

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { systemClock } from '../../adapters/shared/system-clock.ts';
+import { systemClock, systemTimer } from '../../adapters/shared/system-clock.ts';
 import type { SendResult } from '../../contracts/channels/delivery.ts';
 import { MendgateError, NoResponseError, NotSentError } from '../../contracts/common/errors.ts';
+import { type ConnectionTest, getBaseUrl } from '../../contracts/connectors/connection.ts';
+import type { ConnectorRequest } from '../../contracts/connectors/request.ts';
 import type { BulkheadPortName, StepId } from '../../contracts/deployment/wiring.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
 import type { ReadPriority } from '../../core/platform/ports/aws.ts';
@@ -11,13 +13,17 @@ import type { Caller, Ports } from '../../core/platform/ports/ports.ts';
 import { deriveId } from '../../core/platform/store/hash.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { runInTurn } from '../../core/platform/store/turns.ts';
+import { toServiceName } from '../../core/platform/common/service-names.ts';
 import { type BulkheadLimits, Circuit, defaultBulkheadLimits, type Target, type TargetCall } from './circuit.ts';
+import { type Turnstile, takeServiceTurn, takeSourceTurn } from './load.ts';
+import { TurnQueue } from './turn-queue.ts';
 
 /** The circuits of one caller's tenant. */
 interface Bulkheads {
   caller: Caller;
   ports: Pick<Ports, 'store' | 'clock'>;
   limits: BulkheadLimits;
+  turnstile: Turnstile;
   getCircuit(target: Target): Circuit;
   call<T>(target: Target, call: Omit<TargetCall<T>, 'lane'>): Promise<T>;
 }
@@ -145,19 +151,22 @@ const guardAws: Guard<Ports['aws']> = (aws, bulkheads) => ({
     ),
 });
 
-const guardEvidence: Guard<Ports['evidence']> = (evidence, { call }) => ({
+const guardEvidence: Guard<Ports['evidence']> = (evidence, { call, caller, turnstile }) => ({
   open: async (scope) =>
     (await evidence.open(scope)).map((client) => {
       const name = `evidence source ${client.name}${scope.cluster === undefined ? '' : ` of cluster ${scope.cluster}`}`;
+      const reader = { name, isDiagnosis: readPriorities[caller.step] === 'diagnosis' };
       const guarded = Object.entries(client).map(([key, method]) => {
         // A user who has corrected a source need not wait for its circuit, and a slow check of the setup opens none.
         if (typeof method !== 'function' || key === 'test' || key === 'locateRequestMetrics') return [key, method];
         // A source answers at once for a type of signal that it lacks, which must not close the circuit of another.
-        const send = (...args: unknown[]) =>
+        const read = (args: unknown[]) =>
           call(
             { name, part: key === 'read' ? String(args[0]) : key },
             { run: () => method.apply(client, args), timeoutSeconds: 180 },
-          ).catch((error: unknown) => {
+          );
+        const send = (...args: unknown[]) =>
+          takeSourceTurn(turnstile, client, reader, () => read(args)).catch((error: unknown) => {
             if (error instanceof MendgateError) error.extra.evidenceSource = client.name;
             throw error;
           });
@@ -199,15 +208,34 @@ const guardDocker: Guard<Ports['docker']> = (docker, bulkheads) =>
     name: 'the Docker Engine',
   }));
 
-const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCircuit, limits }) => {
-  const toTarget = (scope: AccessScope, name: string): Target => ({
+const guardProber: Guard<Ports['prober']> = (prober, { turnstile }) => ({
+  ...prober,
+  takeTurn: (turn, send) => takeServiceTurn(turnstile, turn, send),
+});
+
+/** With the test itself, this stays below the time limit of the API. */
+const testSeconds = { maxWait: 5, timeout: 15 };
+
+const guardConnectors: Guard<Ports['connectors']> = (connectors, { caller, call, getCircuit, limits, turnstile }) => {
+  const isMeasuring = readPriorities[caller.step] !== 'execution';
+  // A ping after a check that was given up would reach the service while it may still work on that check.
+  const toTarget = (scope: AccessScope, name: string, request?: ConnectorRequest): Target => ({
     name: `connection ${name}`,
-    ping: () => connectors.test(scope, name),
+    ...(isMeasuring && request?.type === 'http' ? { part: 'checks' } : { ping: () => connectors.test(scope, name) }),
   });
+  async function testInTurn(scope: AccessScope, name: string): Promise<ConnectionTest> {
+    const connection = await connectors.describe(scope, name);
+    const send = () => connectors.test(scope, name);
+    if (connection?.type !== 'http') return send();
+    const names = [toServiceName(getBaseUrl(connection))];
+    const times = { maxWaitSeconds: testSeconds.maxWait, timeoutSeconds: testSeconds.timeout };
+    return takeServiceTurn(turnstile, { names, purpose: 'incident', ...times }, send);
+  }
   return {
     ...connectors,
+    takeTurn: (turn, send) => takeServiceTurn(turnstile, turn, send),
     run: (scope, name, request, options) =>
-      call(toTarget(scope, name), {
+      call(toTarget(scope, name, request), {
         run: () => connectors.run(scope, name, request, options),
         // Even a read may take 90 s of its workflow step's 120 s. After waiting, it would be sent for a run that has ended.
         mustNotWait: true,
@@ -219,7 +247,7 @@ const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCirc
       }),
     // A user who has corrected a connection need not wait for its circuit.
     async test(scope, name) {
-      const result = await connectors.test(scope, name);
+      const result = await testInTurn(scope, name);
       if (result.ok) await getCircuit(toTarget(scope, name)).close();
       return result;
     },
@@ -329,6 +357,7 @@ const guards: { [Name in BulkheadPortName]: Guard<Ports[Name]> } = {
   git: guardGit,
   docker: guardDocker,
   connectors: guardConnectors,
+  prober: guardProber,
   channels: guardChannels,
   email: guardEmail,
   llm: guardLlm,
@@ -343,10 +372,11 @@ const maxCircuits = 10_000;
  * for each tenant and target. Apply it after all other decorators.
  */
 export function withBulkheads<P extends Partial<Ports>>(ports: P, overrides: Partial<BulkheadLimits> = {}): P {
-  const { store, clock = systemClock } = ports;
+  const { store, clock = systemClock, timer = systemTimer } = ports;
   if (store === undefined) return ports;
   const limits = { ...defaultBulkheadLimits, ...overrides };
   const circuits = new Map<string, Circuit>();
+  const queue = new TurnQueue({ store, clock, timer });
 
   const openBulkheads = (caller: Caller): Bulkheads => {
     const getCircuit = ({ name, part = '' }: Target): Circuit => {
@@ -362,6 +392,7 @@ export function withBulkheads<P extends Partial<Ports>>(ports: P, overrides: Par
       caller,
       ports: { store, clock },
       limits,
+      turnstile: { tenant: caller.tenant, queue, now: () => clock.now() },
       getCircuit,
       call: (target, call) => getCircuit(target).execute(target, { ...call, lane: caller.step }),
     };

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import { type AwsAccess, createAws } from '../../adapters/aws-resources/accounts.ts';
 import { createChannels } from '../../adapters/channels/registry.ts';
 import { createConnectors } from '../../adapters/connectors/connectors.ts';
@@ -15,6 +14,7 @@ import { createRenderer } from '../../adapters/renderer/renderer.ts';
 import { createExternalSecrets } from '../../adapters/secrets/external/external-secrets.ts';
 import { disabledMailer } from '../../adapters/shared/email.ts';
 import { disabledEmbedder, disabledReranker } from '../../adapters/shared/embeddings.ts';
+import { systemTimer } from '../../adapters/shared/system-clock.ts';
 import { acknowledgeChanges, type Change, readChanges } from '../../adapters/store/sqlite/change-stream.ts';
 import type { Database } from '../../adapters/store/sqlite/database.ts';
 import { createSqliteExecutionStore } from '../../adapters/store/sqlite/executions.ts';
@@ -38,6 +38,7 @@ import type { Ports } from '../../core/platform/ports/ports.ts';
 import type { Clock, IdGenerator } from '../../core/platform/ports/time.ts';
 import { createQuotaLimiter } from '../../core/platform/quotas/limiter.ts';
 import { createSettingsReader } from '../../core/platform/store/settings.ts';
+import { checkConnection } from '../../core/steps/check-connection.ts';
 import type { BulkheadLimits } from '../bulkheads/circuit.ts';
 import { withBulkheads } from '../bulkheads/ports.ts';
 import { instrumentPorts } from '../telemetry/ports.ts';
@@ -151,12 +152,14 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
   const externalSecrets = createExternalSecrets(async () => process.env);
   const lookup = createConnectionLookup(store, credentialValues, externalSecrets);
   const connectors = createConnectors(lookup);
-  const timer: Ports['timer'] = { sleep: (seconds) => wait(seconds * 1000) };
-  const awsAccess = dependencies.aws && { ...dependencies.aws, limiter: createQuotaLimiter({ clock, timer }) };
+  const awsAccess = dependencies.aws && {
+    ...dependencies.aws,
+    limiter: createQuotaLimiter({ clock, timer: systemTimer }),
+  };
   const aws = createAws(awsAccess);
   const basePorts: Ports = {
     clock,
-    timer,
+    timer: systemTimer,
     ids: dependencies.ids ?? createIdGenerator(clock),
     store: withLockRetries(store, (error, attempt) => telemetry && recordStoreFailure(telemetry, error, attempt)),
     objects,
@@ -189,7 +192,9 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     reranker: dependencies.reranker ?? disabledReranker,
     secrets: dependencies.secrets,
     connectors,
-    connectionTester: connectors,
+    connectionTester: {
+      test: (scope, name) => checkConnection.run(ports, { ...scope, connection: name }),
+    },
     credentialWriter: credentialValues,
     encryptor: dependencies.encryptor,
     signer: dependencies.signer,
@@ -207,7 +212,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     sns: dependencies.topics ?? createSnsTopics({ clock }),
   };
   const wrappedPorts = dependencies.wrapPorts?.(basePorts) ?? basePorts;
-  const ports = withBulkheads(
+  const ports: Ports = withBulkheads(
     telemetry ? instrumentPorts(wrappedPorts, telemetry) : wrappedPorts,
     dependencies.bulkheadLimits,
   );

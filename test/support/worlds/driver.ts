@@ -4,6 +4,7 @@ import { Verification } from '../../../src/contracts/remediation/verification.ts
 import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
+import { sendRequestsBetweenChecks } from '../../../src/core/execution/verification/readers/own-requests.ts';
 import { getTimeUntilCheck, getWaitSeconds } from '../../../src/core/execution/verification/schedule.ts';
 import { sendDueRequests } from '../../../src/core/probes/own-requests/send.ts';
 import type { Answer, Responder } from './run.ts';
@@ -33,7 +34,7 @@ export const mendgate: Responder = async (ports, incident, proposal) => {
     if (getTimeUntilCheck(record, now) === 0 || hasAlertEnded) {
       const context = createCheckContext(ports, proposal, now, record.startedAt);
       record = Verification.parse(await checkRecovery(context, incident, record, settings));
-    } else if (proposal.plan.address) await sendDueRequests(ports, proposal.tenant, proposal.plan.address, now);
+    } else await sendRequestsBetweenChecks(ports, proposal, record);
     const goesOn = conclude();
     const { verdict, message } = record;
     return { verdict, action, message, record, waitSeconds: goesOn ? getWaitSeconds(record, now) : undefined };

@@ -110,8 +110,10 @@ function explainError(error: unknown): unknown {
   const message = `the MCP server answered ${status > 0 ? `HTTP ${status}` : 'with neither JSON nor events'}`;
   if (status === 401 || status === 403)
     return new MendgateError('Forbidden', message, 'Check the credential. Interactive OAuth is not supported.');
-  if (status === 429) return new MendgateError('Throttled', message, 'Try again later, or raise its rate limit.');
-  if (status >= 500) return new MendgateError('Unavailable', message, "Check the server's log.");
+  const extra = { httpStatus: status };
+  if (status === 429)
+    return new MendgateError('Throttled', message, 'Try again later, or raise its rate limit.', extra);
+  if (status >= 500) return new MendgateError('Unavailable', message, "Check the server's log.", extra);
   return new MendgateError('Unprocessable', message, endpointHint);
 }
 

@@ -140,8 +140,10 @@ function toError(status: number, error: z.infer<typeof ErrorResponse>['error'] |
   if (status === 401) return new MendgateError('Unauthorized', message, "Check the source's credential.");
   if (status === 403)
     return new MendgateError('Forbidden', message, "Give the source's user or role the read privilege on its indices.");
-  if (status === 429) return new MendgateError('Throttled', message, 'Try again later, or search fewer indices.');
-  if (status >= 500) return new MendgateError('Unavailable', message, 'Check the health of the search cluster.');
+  const extra = { httpStatus: status };
+  if (status === 429)
+    return new MendgateError('Throttled', message, 'Try again later, or search fewer indices.', extra);
+  if (status >= 500) return new MendgateError('Unavailable', message, 'Check the health of the search cluster.', extra);
   if (error === undefined) return new MendgateError('Unprocessable', message, urlHint);
   const hint = status === 404 ? "Check the source's index." : 'Queries and the filter must be in Lucene syntax.';
   return new MendgateError('Unprocessable', message, hint);

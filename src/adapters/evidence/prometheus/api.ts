@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { fetchText } from '../../shared/http.ts';
@@ -12,7 +13,12 @@ export interface PrometheusEndpoint {
   headers?: Record<string, string>;
   /** Label matchers that are added to each selector of each query. */
   matcher?: string | undefined;
+  /** Set if queries may have the parameter `timeout`, with which the server stops one that nobody waits for any more. */
+  acceptsTimeout?: boolean;
 }
+
+/** The queries of one read that run at once. The incident may already be slowing the server down. */
+export const maxConcurrency = 4;
 
 /** Sends a GET request to a path below `/api/v1`. It resolves for any HTTP status. */
 export type PrometheusApi = (path: string, parameters: Record<string, string>) => Promise<ApiResponse>;
@@ -26,7 +32,7 @@ export function openApi(
   const deadline = performance.now() + budget.seconds * 1000;
   let token: Promise<string> | undefined;
   let [callsLeft, bytesLeft] = [budget.calls, budget.bytes];
-  return async (path, parameters) => {
+  const send: PrometheusApi = async (path, parameters) => {
     const timeoutMs = Math.floor(deadline - performance.now());
     if (callsLeft <= 0 || bytesLeft <= 0 || timeoutMs <= 0)
       throw new MendgateError(
@@ -37,7 +43,8 @@ export function openApi(
     callsLeft -= 1;
     token ??= endpoint.token?.();
     const query = parameters.query && (await applyMatcher(parameters.query, endpoint.matcher));
-    const search = new URLSearchParams({ ...parameters, ...(query && { query }) });
+    const timeout = endpoint.acceptsTimeout && { timeout: `${Math.ceil(timeoutMs / 1000)}s` };
+    const search = new URLSearchParams({ ...parameters, ...(query && { query, ...timeout }) });
     const address = `${endpoint.url.replace(/\/+$/, '')}/api/v1/${path}?${search}`;
     const headers = { ...endpoint.headers, ...(token && { authorization: toAuthorization((await token).trim()) }) };
     const { status, text } = await fetchText(fetch, address, { maxBytes: bytesLeft, timeoutMs, headers });
@@ -52,6 +59,8 @@ export function openApi(
     bytesLeft -= text.length;
     return { status, text };
   };
+  const limit = pLimit(maxConcurrency);
+  return (path, parameters) => limit(send, path, parameters);
 }
 
 /** Adds a source's matcher to a query. The parser is large, so it is loaded only for a source that has one. */

@@ -22,6 +22,7 @@ export function openPrometheus(config: PrometheusConfig, context: SourceContext)
   const endpoint: PrometheusEndpoint = {
     url,
     matcher,
+    acceptsTimeout: true,
     token: sigv4Region === undefined ? context.readCredential : undefined,
     headers: tenantId === undefined ? {} : { [tenantHeader]: tenantId },
   };

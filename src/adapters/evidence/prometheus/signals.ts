@@ -3,7 +3,7 @@ import { type MendgateError, rethrowPostponed, toMendgateError } from '../../../
 import { toMillis } from '../../../contracts/common/time.ts';
 import type { MetricSeries, SignalItem, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { EvidenceReader, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
-import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
+import { maxConcurrency, openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
 import { assertOneCluster } from './clusters.ts';
 import { callQueries, clustersQuery, type MetricQuery, resourceQueries } from './queries.ts';
 import { countRequests } from './requests/count.ts';
@@ -13,8 +13,6 @@ import { type PrometheusSeries, parsePrometheusResponse } from './response.ts';
 /** Long enough to include a baseline, with few enough samples for thousands of workloads. */
 const windowSeconds = 7200;
 const stepSeconds = 120;
-/** Limits the extra load on a server that the incident may already be slowing down. */
-const maxConcurrency = 4;
 
 /**
  * Reads metrics and service calls from a Prometheus-compatible API. The number of queries does not depend on cluster

@@ -126,7 +126,7 @@ async function runCommand(
     await reportProgress({ command: text, log: '', outputs: {}, ...(isRollback && { mayBeSent: true }) });
   const handle = attempt === 'poll' && typeof output.handle === 'string' ? output.handle : undefined;
   const live = createLiveLog((log) => reportProgress({ log }));
-  const result = await send({ handle, onOutput: live.append })
+  const result = await send('step', { handle, onOutput: live.append })
     .finally(live.close)
     .catch(async (error: unknown) => {
       if (isRollback && (error instanceof NotSentError || error instanceof KillSwitchError))

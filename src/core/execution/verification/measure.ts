@@ -51,8 +51,6 @@ const workloadReaders: Record<string, Reader> = {
 };
 /** These measure the symptoms. Each sees what those before it have measured. */
 const symptomReaders: Record<string, Reader> = {
-  'requests of Mendgate': readOwnRequests,
-  probes: readConfiguredProbes,
   Jobs: readJobs,
   'alert queries': readAlertQueries,
   alerts: readAlerts,
@@ -60,6 +58,8 @@ const symptomReaders: Record<string, Reader> = {
   'external checks': readExternalChecks,
   usage: readUsage,
   'AWS metrics': readAwsSignals,
+  'requests of Mendgate': readOwnRequests,
+  probes: readConfiguredProbes,
 };
 /** These matter only while something fails. Their sources have a history, so they are not read otherwise. */
 const controlReaders: Record<string, Reader> = {

@@ -78,6 +78,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   correlationKey: { after: 'evidence', list: byAge('CORRELATION') },
   sharedRead: { after: 'evidence', list: byAge('READ') },
   sentRequests: { after: 'evidence', list: byAge('REQUESTS') },
+  turns: { after: 'evidence', list: byAge('TURNS') },
   report: { after: 'evidence', list: indexes.reports, getTime: getCreationTime },
   deadLetter: { after: 'evidence', list: indexes.deadLetters, getTime: getCreationTime },
   llmCounter: { after: 'incident', list: byAge('LLMUSAGE') },
@@ -129,7 +130,6 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   activeRunbook: { until: 'its runbook is deactivated' },
 
   quotaUse: single('API quota of an AWS Region'),
-  turns: single('AWS Region and channel'),
   user: { kept: 'audit logs and decisions name users' },
   signedHead: { kept: 'it has no content, and keeps a deleted audit log from being signed again with other entries' },
   webhook: { kept: 'a removed one stays without its secret, or a built-in one would return at the next start' },

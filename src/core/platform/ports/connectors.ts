@@ -7,9 +7,10 @@ import type {
   ConnectorResult,
 } from '../../../contracts/connectors/request.ts';
 import type { AccessScope } from '../../../contracts/tenancy/project.ts';
+import type { ServiceSender } from './probes.ts';
 
 /** Sends requests over a tenant's named connections. Credentials never leave this port. */
-export interface Connectors {
+export interface Connectors extends ServiceSender {
   /**
    * Returns undefined if the connection does not exist. It reads no credential and contacts no target.
    *

@@ -148,6 +148,8 @@ export const keys = {
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   quotaUse: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `QUOTA#${id}`),
   regionTurns: (tenant: string, region: string) => buildKey(circuitPartition(tenant), `TURNS#REGION#${region}`),
+  serviceTurns: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `TURNS#SERVICE#${id}`),
+  sourceTurns: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `TURNS#SOURCE#${id}`),
   channelTurns: (tenant: string, channel: string) => buildKey(circuitPartition(tenant), `TURNS#CHANNEL#${channel}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),

@@ -169,7 +169,7 @@ export const schemas = {
   trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   quotaUse: defineSchema('QUOTAUSE', QuotaUse),
-  turns: defineSchema('TURNS', Turns),
+  turns: defineSchema('TURNS', Turns, ({ usedOn }, key) => listByAge('TURNS', key, usedOn)),
   evidence: defineSchema('EVIDENCE', EvidenceRecord, ({ sha256, id }) => ({
     list: indexes.objectReferences(sha256),
     order: id,

@@ -9,6 +9,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { getTargetName } from '../../platform/common/service-names.ts';
 import { listManifests } from '../services/manifests.ts';
 
 /** Lists the probes that the `probes.verify` setting has for a plan's target. */
@@ -43,11 +44,12 @@ export async function findRequestAddress(
     .sort((a, b) => Number(b.scope === 'external') - Number(a.scope === 'external'));
   const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
   const probed = alerts.flatMap(({ value }) => (value.resolvedAt ? [] : listProbedUrls(value.alert)));
-  return [
+  const [address] = [
     ...probes.flatMap((probe) => toAddress(probe, 'probe') ?? []),
     ...listed.flatMap((probe) => toAddress(probe, 'manifest') ?? []),
     ...probed.flatMap((url) => toAddress({ type: 'http', url }, 'alert') ?? []),
-  ][0];
+  ];
+  return address && { ...address, service: getTargetName(plan.target) };
 }
 
 /**

@@ -1,15 +1,22 @@
-// Sends at most one request a second to a target, however many plans, incidents and processes ask for them. A service
-// that has just failed is at its weakest, so its host never has two of them at once, and gets fewer if it is slow.
-import { MendgateError } from '../../../contracts/common/errors.ts';
+// Sends at most one request a second to an address, however many plans, incidents and processes ask for them.
+import { MendgateError, PostponedError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { type RequestAddress, type RequestBatch, requestTimeoutMs } from '../../../contracts/probes/own-requests.ts';
+import {
+  type RequestAddress,
+  type RequestBatch,
+  type RequestResult,
+  requestTimeoutMs,
+  type SentRequests,
+} from '../../../contracts/probes/own-requests.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import { sendInTurn } from '../../platform/ports/probes.ts';
 import type { Key, Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
-import { schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../../policy/kill-switch.ts';
+import { toServiceName } from '../../platform/common/service-names.ts';
 
 /** A batch has one request for each second since the one before, up to this many. Earlier seconds were not observed. */
 export const maxBatchSeconds = 15;
@@ -17,16 +24,8 @@ export const maxBatchSeconds = 15;
 export const keptSeconds = 1200;
 const maxLagSeconds = 60;
 const maxWriteAttempts = 3;
-/** The requests take at most this share of the time of one of the service's workers. */
-const workerShare = 0.2;
-/** A request that was given up is assumed to keep its worker for this long. */
-const abandonedMs = 2 * requestTimeoutMs;
-/** Holds a host for longer than a batch can take, in case its process ends without a result. */
-const leaseSeconds = 30;
-/** A longer pause than any batch causes means that the clock was set back. */
-const maxPauseSeconds = 120;
 
-type SenderPorts = Pick<Ports, 'store' | 'settings' | 'prober' | 'clock'>;
+type SenderPorts = Pick<Ports, 'store' | 'settings' | 'prober'>;
 
 const getHost = ({ url }: RequestAddress): string => new URL(url).hostname.replace(/\.$/, '');
 
@@ -34,27 +33,49 @@ const getHost = ({ url }: RequestAddress): string => new URL(url).hostname.repla
 const getKey = (tenant: string, address: RequestAddress): Key =>
   keys.sentRequests(tenant, deriveId(address.source === 'alert' ? getHost(address) : address.url));
 
-/** The paths and ports of a host can be served by the same workers. */
-const getHostKey = (tenant: string, address: RequestAddress): Key =>
-  keys.sentRequests(tenant, deriveId('host', getHost(address)));
-
-/** Sends the requests that are due, and stores their results. Returns why Mendgate may not send any, if it may not. */
+/**
+ * Sends the requests that are due, unless the service is busy or has to rest, and stores their results.
+ *
+ * @param now - The time of the caller's step, to which its measurements refer.
+ * @returns Why Mendgate may not send any, if it may not.
+ */
 export async function sendDueRequests(
-  { store, settings, prober, clock }: SenderPorts,
+  { store, settings, prober }: SenderPorts,
   tenant: string,
   address: RequestAddress,
   now: Instant,
+  maxWaitSeconds = 0,
 ): Promise<string | undefined> {
   if ((await settings.read(tenant, 'recovery')).value.sendRequests === false) return 'they are turned off';
   if (await isKillSwitchOn(store, tenant)) return 'the kill switch is on';
-  const [key, hostKey, startedAt] = [getKey(tenant, address), getHostKey(tenant, address), clock.now()];
-  const seconds = await reserveBatch(store, { key, hostKey }, now, startedAt);
-  if (seconds === 0) return undefined;
+  const key = getKey(tenant, address);
+  if (getDueSeconds(await loadItem(store, schemas.sentRequests, key), now) === 0) return undefined;
+  const turn = {
+    names: [toServiceName(address.url), ...(address.service === undefined ? [] : [address.service])],
+    purpose: 'incident',
+    maxWaitSeconds,
+    timeoutSeconds: requestTimeoutMs / 1000,
+    listDurations: (results: RequestResult[]) => results.map(([, ms]) => ms / 1000),
+  } as const;
+  await sendInTurn(prober, turn, () => sendBatch({ store, prober }, key, address, now)).catch((error: unknown) => {
+    if (!(error instanceof PostponedError)) throw error;
+  });
+  return undefined;
+}
+
+/** Returns the results of all requests that it has sent. */
+async function sendBatch(
+  { store, prober }: Pick<Ports, 'store' | 'prober'>,
+  key: Key,
+  address: RequestAddress,
+  now: Instant,
+): Promise<RequestResult[]> {
+  const seconds = await reserveBatch(store, key, now);
+  if (seconds === 0) return [];
   const batch: RequestBatch = { address: deriveId(address.url), at: now, seconds, results: [] };
-  let busySeconds = 0;
+  let results: RequestResult[] = [];
   try {
-    const results = await prober.sendRequests(address, Math.floor(seconds));
-    busySeconds = results.reduce((sum, [, ms]) => sum + (ms >= requestTimeoutMs ? abandonedMs : ms), 0) / 1000;
+    results = await prober.sendRequests(address, Math.floor(seconds));
     // These requests may be what exceeds a rate limit, so that is no failure of the service.
     batch.results = results.filter(([status]) => status !== 429);
     if (batch.results.length === 0) batch.problem = 'they exceed a rate limit';
@@ -63,45 +84,25 @@ export async function sendDueRequests(
     batch.problem = error.message;
   }
   await addBatch(store, key, batch);
-  await pauseHost(store, hostKey, startedAt, busySeconds / workerShare);
-  return undefined;
+  return results;
 }
 
-/**
- * Takes the host and the time since the last batch. Returns 0 if that is too short, or if the host is busy or has to rest.
- *
- * @param now - The time of the caller's step, to which its measurements refer.
- * @param startedAt - The present time.
- */
-async function reserveBatch(
-  store: Store,
-  { key, hostKey }: Record<'key' | 'hostKey', Key>,
-  now: Instant,
-  startedAt: Instant,
-) {
-  const host = await loadItem(store, schemas.sentRequests, hostKey);
-  const pause = secondsBetween(startedAt, host?.value.pausedUntil ?? startedAt);
-  if (pause > 0 && pause <= maxPauseSeconds) return 0;
-  const stored = await loadItem(store, schemas.sentRequests, key);
+/** Returns the time since the last batch, or 0 if that is too short. */
+function getDueSeconds(stored: Stored<SentRequests> | undefined, now: Instant): number {
   const passed = stored ? secondsBetween(stored.value.sentAt, now) : Infinity;
   // A caller's time can be behind by the duration of its step. More than that means that the clock was set back.
   const seconds = passed < -maxLagSeconds ? 1 : Math.min(passed, maxBatchSeconds);
-  if (seconds < 1) return 0;
-  const batches = (stored?.value.batches ?? []).filter(({ at }) => at < now && at > addSeconds(now, -keptSeconds));
-  const lease = { sentAt: startedAt, batches: [], pausedUntil: addSeconds(startedAt, leaseSeconds) };
-  const { ok } = await store.write([
-    upsertItem(schemas.sentRequests, key, stored, { sentAt: now, batches }),
-    upsertItem(schemas.sentRequests, hostKey, host, lease),
-  ]);
-  return ok ? seconds : 0;
+  return seconds < 1 ? 0 : seconds;
 }
 
-/** Replaces the lease of a batch with its pause, unless the lease has run out and another batch has the host. */
-async function pauseHost(store: Store, hostKey: Key, startedAt: Instant, seconds: number): Promise<void> {
-  const host = await loadItem(store, schemas.sentRequests, hostKey);
-  if (host?.value.sentAt !== startedAt) return;
-  const pausedUntil = addSeconds(startedAt, Math.min(seconds, maxPauseSeconds));
-  await store.write([updateItem(schemas.sentRequests, host, { ...host.value, pausedUntil })]);
+/** Takes the time since the last batch, so that no other caller sends its requests too. */
+async function reserveBatch(store: Store, key: Key, now: Instant): Promise<number> {
+  const stored = await loadItem(store, schemas.sentRequests, key);
+  const seconds = getDueSeconds(stored, now);
+  if (seconds === 0) return 0;
+  const batches = (stored?.value.batches ?? []).filter(({ at }) => at < now && at > addSeconds(now, -keptSeconds));
+  const { ok } = await store.write([upsertItem(schemas.sentRequests, key, stored, { sentAt: now, batches })]);
+  return ok ? seconds : 0;
 }
 
 /** A batch that cannot be stored leaves its time unobserved. */

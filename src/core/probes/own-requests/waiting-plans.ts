@@ -1,6 +1,8 @@
 // Has requests sent while a plan waits for a user, so that its verification knows how the service failed before the fix.
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { RequestJob } from '../../../contracts/probes/own-requests.ts';
+import { metricDefinitions } from '../../evidence/metrics/definitions.ts';
 import { isSuspended } from '../../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { indexes, keys } from '../../platform/store/keys.ts';
@@ -13,6 +15,16 @@ import { maxBatchSeconds } from './send.ts';
 const maxWaitSeconds = 3600;
 const sweepSeconds = 60;
 const staggerSeconds = 4;
+/** Fewer failed requests in a log suggest a service with so little traffic that its verdict would be late. */
+const minFailedRequests = 45;
+
+/** Whether users' requests show the fault. Their logs and metrics have a history, so nothing has to be measured now. */
+function showsFailingUsers(observation: Observation): boolean {
+  if (observation.type === 'signal')
+    return observation.isWorse && observation.name === metricDefinitions.request_success_percent.label;
+  if (observation.type !== 'log' || observation.severity !== 'failed-request') return false;
+  return observation.isOngoing && observation.age !== 'usual' && observation.count >= minFailedRequests;
+}
 
 /**
  * Queues the batches until the next sweep. Delayed jobs add nothing to the history of a workflow, and no function has
@@ -30,7 +42,9 @@ export async function queueOwnRequests(
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     const address = stored?.value.status === 'waiting' ? stored.value.plan.address : undefined;
     if (address === undefined || queued.has(address.url) || (await isSuspended(store, tenant))) return;
-    // Addresses can share a host, which takes one batch at a time.
+    const { diagnosis } = (await loadItem(store, schemas.incident, keys.incident(tenant, incident)))?.value ?? {};
+    if (diagnosis?.observations?.some(showsFailingUsers)) return;
+    // Addresses can share a service, which takes one batch at a time.
     const offset = (queued.size * staggerSeconds) % maxBatchSeconds;
     queued.add(address.url);
     const job: RequestJob = { tenant, address, until: addSeconds(now, sweepSeconds) };

@@ -37,13 +37,16 @@ export function trackFailures(
   const results = new Map(report.services.map((result) => [result.name, result]));
   const recovered = previous.filter((failure) => hasRecovered(failure, results.get(failure.service)));
   const { alerts } = resolveFailures(report.manifest, recovered);
-  const ongoing = previous.filter((failure) => failure.isFiring && !recovered.includes(failure));
+  // A probe that did not run neither confirms nor ends a failure, so the count of its runs is kept.
+  const ongoing = previous.filter((failure) =>
+    failure.isFiring ? !recovered.includes(failure) : results.get(failure.service)?.status === 'unknown',
+  );
   const failures = new Map(ongoing.map((failure) => [getFailureKey(failure), failure]));
   for (const issue of report.issues) {
     const result = results.get(issue.service);
     const failure = result && countFailure(previous, result, report.at);
     if (failure === undefined) continue;
-    const isFiring = failure.runs >= threshold || failures.has(getFailureKey(failure));
+    const isFiring = failure.runs >= threshold || failures.get(getFailureKey(failure))?.isFiring === true;
     failures.set(getFailureKey(failure), { ...failure, isFiring });
     if (isFiring) alerts.unshift(buildFiringAlert(report.manifest, failure, issue));
   }

@@ -29,7 +29,7 @@ export async function collectProbeEvidence(
       ...record,
       probes: { services: [], issues: [], gaps: [{ source: cluster, reason: `the manifest ${name} was deleted` }] },
     };
-  const { report } = await runProbes(ports, { tenant, id, manifest });
+  const { report } = await runProbes(ports, { tenant, id, manifest, urgent: [workload ?? []].flat() });
   const { services } = report;
   const gaps = (services.find((service) => service.name === workload)?.probes ?? [])
     .filter(({ status }) => status === 'unknown')

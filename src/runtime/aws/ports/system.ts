@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import { ulid } from 'ulid';
-import { systemClock } from '../../../adapters/shared/system-clock.ts';
+import { systemClock, systemTimer } from '../../../adapters/shared/system-clock.ts';
 import { ClusterLocation, identifyClusters } from '../../../contracts/deployment/clusters.ts';
 import { isRecording } from '../../../contracts/llm/recording.ts';
 import type { Inventory } from '../../../core/platform/ports/cluster.ts';
@@ -40,4 +39,4 @@ export const inventory = memoizePort((environment): Inventory => {
 });
 
 /** Waits in real time. */
-export const timer = (): Timer => ({ sleep: (seconds) => wait(seconds * 1000) });
+export const timer = (): Timer => systemTimer;

@@ -6,12 +6,14 @@ import { readLimitedFile } from '../../../adapters/shared/limited-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase, openDatabaseReadOnly } from '../../../adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
+import { bindBulkheads } from '../../../core/platform/access/tenancy/scoped-ports.ts';
 import { createSettingsReader } from '../../../core/platform/store/settings.ts';
 import { enhanceReport } from '../../../core/probes/enhance.ts';
 import { generateFromCluster, generateFromCompose } from '../../../core/probes/generate.ts';
 import { parseManifest } from '../../../core/probes/manifest.ts';
 import { applyOverrides } from '../../../core/probes/overrides.ts';
 import { type ProbeRequest, runProbes } from '../../../core/probes/run-probes.ts';
+import { withBulkheads } from '../../bulkheads/ports.ts';
 import { defaultTenant } from '../bootstrap.ts';
 import { createIdGenerator } from '../id-generator.ts';
 import { openOfflineLlm } from '../llm.ts';
@@ -59,6 +61,8 @@ export async function probeOffline(
   options: SettingsLocation & Pick<ProbeRequest, 'onResult'> & { enhanced?: boolean; onInvestigate?(): void },
 ): Promise<SavedReport> {
   const { config, settings, close } = openSettings(options);
+  // The data directory is only read, so the turns hold within this command.
+  const turns = openDatabase(':memory:');
   let llm: ReturnType<typeof openOfflineLlm> | undefined;
   try {
     if (options.enhanced) llm = openOfflineLlm(config, process.env);
@@ -66,7 +70,9 @@ export async function probeOffline(
       docker: true,
       variables: readVariables(source.directory),
     });
-    const ports = { clock: systemClock, settings, prober };
+    const guarded = withBulkheads({ prober, store: createSqliteStore(turns) });
+    const bound = bindBulkheads(guarded, { tenant: defaultTenant, step: 'cli' });
+    const ports = { clock: systemClock, settings, prober: bound.prober };
     const ids = createIdGenerator();
     const request = { tenant: defaultTenant, manifest: source.manifest, onResult: options.onResult };
     const run = await runProbes(ports, { ...request, id: ids.next() });
@@ -81,6 +87,7 @@ export async function probeOffline(
     );
   } finally {
     llm?.close();
+    turns.close();
     close();
   }
 }

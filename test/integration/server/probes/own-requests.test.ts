@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { expect, test } from 'vitest';
+import { type Scenario, scenarios } from '../../../../src/adapters/demo/index.ts';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { RecoverySettings } from '../../../../src/contracts/config/settings.ts';
 import { describeDecision } from '../../../../src/contracts/decision/view.ts';
@@ -11,8 +12,19 @@ import { serve } from '../../../support/probes.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
+const outage = scenarios['demo-memory'];
+/** Without an access log, nothing but Mendgate's own requests shows whether the service works. */
+const withoutUsers: Scenario = {
+  ...outage,
+  workloads: outage.workloads.map((item) => ({ ...item, requirements: { ...item.requirements, hasAccessLog: false } })),
+};
+
 /** Proposes a fix for a service of which every tenth request fails, and every `everyAfter`-th after the fix. */
-async function propose({ everyAfter = Infinity, recovery = {} as Partial<RecoverySettings> } = {}) {
+async function propose({
+  everyAfter = Infinity,
+  recovery = {} as Partial<RecoverySettings>,
+  scenario = withoutUsers,
+} = {}) {
   let requests = 0;
   const origin = await serve((_request, response) => {
     const every = server.appliedCount() === 0 ? 10 : everyAfter;
@@ -20,6 +32,7 @@ async function propose({ everyAfter = Infinity, recovery = {} as Partial<Recover
   });
   const url = `${origin}/cart`;
   const server = await startTestServer({
+    scenario,
     config: (config) => ({
       ...config,
       workflow: {
@@ -66,9 +79,15 @@ test('own requests confirm a fix of a rare failure, and stop with the verdict', 
   const own = indicators.find(({ id }) => id === 'own requests');
   expect(own).toMatchObject({ kind: 'requests', isWork: true });
   expect(own?.measurements[0]?.from).toBeLessThan(-120);
-  expect(secondsBetween(startedAt, checkedAt)).toBeLessThan(120);
+  // They need three minutes.
+  expect(secondsBetween(startedAt, checkedAt)).toBeLessThan(200);
   expect(await wait(300)).toBe(0);
   expect(server.errors).toEqual([]);
+});
+
+test("none are sent while a plan waits for a fault that users' requests show", async () => {
+  const { wait } = await propose({ scenario: outage });
+  expect(await wait(180)).toBe(0);
 });
 
 test('a fix that leaves one request in ten failing is still failing', async () => {

@@ -225,9 +225,9 @@ test("a stored manifest cannot use the server's environment, files, containers o
 });
 
 test('a command probe runs only a command that the operator listed, in the directory of the server', async () => {
-  const server = await startTestServer();
   const listed = ['head -n 1 CHANGELOG.md', 'echo http://localhost/sign-in#first-code'];
-  Object.assign(server.ports.prober, createProbePorts({ probeCommand: listed }).prober);
+  const { prober } = createProbePorts({ probeCommand: listed });
+  const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, prober }) });
   const others = [
     'fold -w 6 package.json',
     'strings pack*',

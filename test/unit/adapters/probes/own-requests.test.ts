@@ -37,6 +37,11 @@ test('a request begins only when the body of the one before has ended', async ()
   expect(most).toBe(1);
 });
 
+test('a batch ends after five failures in a row', async () => {
+  const url = await serve((_request, response) => response.writeHead(503).end());
+  expect(await send(url, 'probe', 15)).toEqual(Array(5).fill(503));
+});
+
 test('no request follows one that hangs', { tags: ['slow'] }, async () => {
   let received = 0;
   expect(await send(await serve(() => received++), 'probe', 15)).toEqual([0]);

@@ -4,11 +4,13 @@ import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Probe } from '../../../../src/contracts/probes/manifest.ts';
 import type { RequestAddress, RequestResult } from '../../../../src/contracts/probes/own-requests.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
+import { bindBulkheads } from '../../../../src/core/platform/access/tenancy/scoped-ports.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { findRequestAddress } from '../../../../src/core/probes/own-requests/address.ts';
 import { sendDueRequests } from '../../../../src/core/probes/own-requests/send.ts';
+import { withBulkheads } from '../../../../src/runtime/bulkheads/ports.ts';
 import { buildTemplatePlan } from '../../../support/builders/measured-fix.ts';
 import { createModelStore } from '../../../support/port-contracts/store/model.ts';
 
@@ -44,10 +46,19 @@ describe('the address of a plan', () => {
     const alert = { labels: { instance: url } };
     const listed: Probe[] = [{ type: 'http', url }];
     const probes: Probe[] = [{ type: 'http', url, status: [401] }];
-    expect(await find({ probes, listed, alert })).toEqual({ url, source: 'probe', status: [401] });
-    expect(await find({ listed, alert })).toEqual({ url, source: 'manifest' });
-    expect(await find({ listed, alert, clusters: 2 })).toEqual({ url, source: 'alert' });
-    expect(await find({ alert: { source: 'datadog', labels: { url } } })).toEqual({ url, source: 'alert' });
+    expect(await find({ probes, listed, alert })).toEqual({
+      url,
+      service: 'cart.shop',
+      source: 'probe',
+      status: [401],
+    });
+    expect(await find({ listed, alert })).toEqual({ url, service: 'cart.shop', source: 'manifest' });
+    expect(await find({ listed, alert, clusters: 2 })).toEqual({ url, service: 'cart.shop', source: 'alert' });
+    expect(await find({ alert: { source: 'datadog', labels: { url } } })).toEqual({
+      url,
+      service: 'cart.shop',
+      source: 'alert',
+    });
   });
 
   test.each<Partial<Probe>>([
@@ -75,12 +86,18 @@ describe('the limit of a target', () => {
   function createSender(answer = async (_count: number): Promise<RequestResult[]> => [[200, 1]]) {
     const counts: number[] = [];
     const store = createModelStore();
-    const sendRequests = (_address: RequestAddress, count: number) => answer(counts.push(count) && count);
     function send(seconds: number, address: RequestAddress = { url, source: 'probe' }) {
-      const now = addSeconds(at, seconds);
+      let now = addSeconds(at, seconds);
+      const prober = {
+        async sendRequests(_address: RequestAddress, count: number) {
+          const results = await answer(counts.push(count) && count);
+          now = addSeconds(now, results.reduce((sum, [, ms]) => sum + ms, 0) / 1000);
+          return results;
+        },
+      };
       const settings = { read: async () => ({ value: {} }) };
-      const ports = { store, settings, prober: { sendRequests }, clock: { now: () => now } } as unknown as Ports;
-      return sendDueRequests(ports, tenant, address, now);
+      const ports = withBulkheads({ store, settings, prober, clock: { now: () => now } } as unknown as Ports);
+      return sendDueRequests(bindBulkheads(ports, { tenant, step: 'verify-recovery' }), tenant, address, now);
     }
     return { counts, send };
   }
@@ -98,7 +115,7 @@ describe('the limit of a target', () => {
     await send(4, { url, source: 'alert' });
     expect(counts).toHaveLength(1);
     await send(5, { url: 'https://other.example.com/', source: 'probe' });
-    await send(31);
+    await send(36);
     expect(counts).toHaveLength(3);
     answered.resolve([[200, 1]]);
     await first;

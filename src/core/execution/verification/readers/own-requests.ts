@@ -4,11 +4,14 @@ import { median } from 'simple-statistics';
 import * as z from 'zod';
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
 import type { RequestAddress, RequestBatch, RequestResult } from '../../../../contracts/probes/own-requests.ts';
-import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
+import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { Indicator, Measurement, Verification } from '../../../../contracts/remediation/verification.ts';
 import { toAddress } from '../../../probes/own-requests/address.ts';
 import { keptSeconds, loadBatches, sendDueRequests } from '../../../probes/own-requests/send.ts';
-import { measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
-import { isBad, isConclusive, roundTime, selectBefore } from '../timeline.ts';
+import { listCourses } from '../course.ts';
+import { getRemainingSeconds, listRunsToConfirm } from '../rule.ts';
+import { hasUnusualFailures, measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
+import { isBad, isConclusive, roundTime, selectBefore, sumFailures, sumTotals } from '../timeline.ts';
 import { isKubeletPath } from './health-checks.ts';
 import {
   assertClockAfterStart,
@@ -32,18 +35,54 @@ const slowness = { factor: 10, minMs: 2000 };
 const usualShare = 0.005;
 /** These requests begin only with the proposal, so they have seen less of a fault's pauses than a log has. */
 const windows = 3;
+/** Probes wait for their turns, and so can take all turns of a slow service. These requests then wait too. */
+const starvation = { afterSeconds: 60, maxWaitSeconds: 20 };
+
+/**
+ * Whether users' requests or the team's own probe have shown the fault, and can confirm a recovery no later than these
+ * requests could. Mendgate then neither sends nor counts its own.
+ */
+function isMeasuredByOthers(evidence: Pick<Round, 'indicators' | 'rollout' | 'elapsedSeconds' | 'settings'>): boolean {
+  const { settings } = evidence;
+  // A check is a request of Mendgate's too, and an alert resolves late.
+  const others = listCourses(evidence).filter(
+    ({ indicator: { id: other, kind, relation }, now }) =>
+      other !== id && ['requests', 'metric'].includes(kind) && relation === 'affected' && now !== 'unknown',
+  );
+  return listRunsToConfirm(others, settings).some((run) => {
+    const { indicator, before } = run.course;
+    const isClear = indicator.kind !== 'requests' || hasUnusualFailures(sumRequests(before), 0);
+    return (
+      isClear && getRemainingSeconds(run) <= Math.max(run.requiredSeconds, windows * settings.stabilityWindowSeconds)
+    );
+  });
+}
+
+const sumRequests = (slots: Measurement[]) => ({ total: sumTotals(slots), failed: sumFailures(slots) });
+
+/** Sends the requests that are due between two checks of a fix. */
+export async function sendRequestsBetweenChecks(
+  ports: Round['ports'],
+  { tenant, plan }: Proposal,
+  verification: Verification,
+): Promise<void> {
+  if (plan.address && !isMeasuredByOthers(verification))
+    await sendDueRequests(ports, tenant, plan.address, ports.clock.now());
+}
 
 /** Sends the requests that are due, and measures those since ten minutes before the fix. */
 export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   const { ports, proposal, now } = round;
   const { address, target: resource } = proposal.plan;
-  if (address === undefined || round.isReplayed) return [];
+  if (address === undefined || round.isReplayed || isMeasuredByOthers(round)) return [];
   assertClockAfterStart(round);
-  const refusal = await sendDueRequests(ports, proposal.tenant, address, now);
+  const previous = findIndicator(round, id);
+  const silentSeconds = round.elapsedSeconds - (previous?.measurements.at(-1)?.to ?? Infinity);
+  const maxWaitSeconds = silentSeconds >= starvation.afterSeconds ? starvation.maxWaitSeconds : 0;
+  const refusal = await sendDueRequests(ports, proposal.tenant, address, now, maxWaitSeconds);
   const batches = (await loadBatches(ports.store, proposal.tenant, address)).filter(
     ({ at }) => at <= now && toElapsed(round, at) > -baselinePeriod.maxSeconds,
   );
-  const previous = findIndicator(round, id);
   const state = updateState(readState(previous), address, batches);
   const earlier = previous?.measurements ?? [];
   const measured = isTelling(state, batches) ? measureBatches(round, address, batches, earlier) : [];

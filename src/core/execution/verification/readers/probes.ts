@@ -1,11 +1,13 @@
 // Measures with service probes.
 
+import { PostponedError } from '../../../../contracts/common/errors.ts';
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
 import type { ProbeResult } from '../../../../contracts/probes/report.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
 import { listConfiguredProbes } from '../../../probes/own-requests/address.ts';
-import { prepareProbes, runProbe } from '../../../probes/run-probe.ts';
+import { prepareProbes, runServiceProbes } from '../../../probes/run-probe.ts';
 import { createProbeContext } from '../../../probes/run-probes.ts';
+import { getTargetName } from '../../../platform/common/service-names.ts';
 import type { CheckContext } from '../context.ts';
 import { isKubeletPath } from './health-checks.ts';
 import { coversProbe, probeLagSeconds } from './own-requests.ts';
@@ -75,23 +77,35 @@ async function selectWorkProbes(probes: readonly Probe[], round: Round): Promise
   return work;
 }
 
-/** Runs probes within the time limit of a check. */
+/**
+ * Runs probes within the time limit of a check. A probe that was not sent is left out if another one has failed.
+ *
+ * @throws PostponedError if a probe did not get its turn, and the others show no failure.
+ */
 export async function runPlanProbes(
   probes: readonly Probe[],
   { ports, proposal }: CheckContext,
 ): Promise<ProbeResult[]> {
   const context = await createProbeContext(ports, proposal.tenant);
   await prepareProbes(context, probes);
-  const run = async ({ timeoutSeconds = context.settings.timeoutSeconds, ...probe }: Probe) =>
-    (await runProbe(context, { ...probe, timeoutSeconds: Math.min(timeoutSeconds, maxTimeoutSeconds) })).result;
-  return Promise.all(probes.map(run));
+  const limited = probes.map(({ timeoutSeconds = context.settings.timeoutSeconds, ...probe }) => ({
+    ...probe,
+    timeoutSeconds: Math.min(timeoutSeconds, maxTimeoutSeconds),
+  }));
+  const outcomes = await runServiceProbes(context, getTargetName(proposal.plan.target), limited);
+  const results = outcomes.filter(({ isPostponed }) => !isPostponed).map(({ result }) => result);
+  const postponed = outcomes.find(({ isPostponed }) => isPostponed)?.result;
+  if (postponed && !results.some(isFailure)) throw new PostponedError(describe(postponed), postponed.hint ?? '');
+  return results;
 }
+
+const isFailure = ({ cause }: ProbeResult): boolean => cause !== undefined && cause !== 'probe.certificate-expiring';
 
 /** Summarizes the results of probes. `hasError` says whether a failure is more than a slow start. */
 export function toProbeState(results: readonly ProbeResult[], hasError: boolean): TargetState {
   const unknown = results.find(({ status }) => status === 'unknown');
   if (unknown !== undefined) return { is: 'unknown', message: `${describe(unknown)} (${unknown.hint})` };
-  const failing = results.filter(({ cause }) => cause !== undefined && cause !== 'probe.certificate-expiring');
+  const failing = results.filter(isFailure);
   if (failing[0] !== undefined)
     return { is: 'waiting', message: describe(failing[0]), hasError, unhealthyShare: failing.length / results.length };
   const containers = results.flatMap(({ container }) => container ?? []);

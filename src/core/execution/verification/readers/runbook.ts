@@ -39,7 +39,7 @@ async function runCheck(
   { ports, proposal }: CheckContext,
 ): Promise<TargetState> {
   const { send } = await prepareCommand(ports, proposal, { ...check, isReadOnly: true }, variables);
-  const result = await send();
+  const result = await send('check');
   const { is, message: detail } =
     result.is === 'completed' ? assessResponse(check.definition, result.response, variables) : result;
   if (is === 'passed') return { is };

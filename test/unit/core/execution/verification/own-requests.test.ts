@@ -90,10 +90,27 @@ test("Mendgate's requests in an access log are not those of users", async () => 
   expect(await verifyLog('mendgate-probe')).toBe('looks_healthy');
 });
 
+const toLine = (status: number) =>
+  `10.0.0.1 - - [06/Mar/2026:12:00:00 +0000] "GET /cart HTTP/1.1" ${status} 5 "-" "curl"`;
+
+test.each([
+  ['no requests of its own if users send one a second', 1, false],
+  ['its own requests if users send only one in 20 seconds', 20, true],
+])('Mendgate sends %s', async (_, everySeconds, isSent) => {
+  const log = (second: number) => (second % everySeconds === 0 ? [toLine(second < 0 ? 503 : 200)] : []);
+  let batches = 0;
+  const reply = (status: number) => (count: number) => Array(++batches && count).fill([status, 20]);
+  expect(await verify(reply(503), reply(200), 'manifest', { log })).toBe('recovered');
+  expect(batches > 0).toBe(isSent);
+});
+
+test("own requests cannot fail a fix that users' requests show to work", async () => {
+  const log = (second: number) => [toLine(second < 0 ? 503 : 200)];
+  expect(await verify([503, 5], [0, 5000], 'manifest', { log })).toBe('recovered');
+});
+
 test('own requests do not pass in a pause like those that the log showed', async () => {
-  const line = (status: number) =>
-    `10.0.0.1 - - [06/Mar/2026:12:00:00 +0000] "GET /cart HTTP/1.1" ${status} 5 "-" "curl"`;
-  const log = (second: number) => [line(second < 0 && second % 90 > -20 && second > -300 ? 503 : 200)];
+  const log = (second: number) => [toLine(second < 0 && second % 90 > -20 && second > -300 ? 503 : 200)];
   const check = await start([503, 5], 'probe', { log });
   const verdicts: string[] = [];
   for (let seconds = 15; seconds <= 600; seconds += 15) verdicts.push((await check(seconds, ok)).verdict);
