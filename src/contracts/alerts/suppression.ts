@@ -37,11 +37,11 @@ export const SuppressionSettings = z.strictObject({
     )
     .max(100),
   flapping: z.strictObject({
-    /** An incident is flapping once its alerts have fired again this many times. */
+    /** An alert is flapping once it has resolved and fired again this many times. */
     threshold: z.int().min(2).max(20),
-    /** The period in which they are counted. */
-    windowSeconds: z.int().min(60).max(86_400),
-    /** How long the alerts must stay resolved before it closes, and the minimum time between its investigations. */
+    /** An alert that fires again within this time of resolving belongs to the same incident, unless a fix had ended that. */
+    windowSeconds: z.int().min(60).max(2_592_000),
+    /** The shortest time for which a flapping alert must stay resolved before its incident closes. */
     quietSeconds: z.int().min(60).max(86_400),
   }),
 });

@@ -119,12 +119,16 @@ export const Incident = z.strictObject({
   investigation: z.strictObject({ number: z.int(), execution: z.string(), startedAt: Instant }).optional(),
   /** When the problem returned, after a recovery or by a rollback. Alerts that resolved before then do not end the incident. */
   recurredAt: Instant.optional(),
-  /** When a user last restarted the investigation. Fixes that were rejected or failed before may be offered again. */
+  /**
+   * When a user last restarted the investigation, or an alert did long after the incident had closed. Fixes that were
+   * rejected or failed before may be offered again.
+   */
   restartedAt: Instant.optional(),
   /** Set if the incident was closed without a fix. A re-fired alert can then reopen it. */
   closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
-  /** When re-fired alerts recently caused an investigation. */
+  /** When alerts that only kept flapping caused an investigation. Each one doubles the pause before the next. */
   refiredAt: z.array(Instant).optional(),
+  /** Set while one of its alerts keeps resolving and firing again. */
   flapping: z.boolean().optional(),
   /** Set by an API caller. A fix that failed on a resource is not proposed for it again in the same thread. */
   thread: z.string().optional(),
@@ -153,6 +157,10 @@ export const Incident = z.strictObject({
 export type Incident = z.infer<typeof Incident>;
 nameSchema({ Incident }, 'The main record of an incident.');
 
+/** One time that an alert fired again, after it had fired for `firedSeconds` and then been resolved for `resolvedSeconds`. */
+export const AlertReturn = z.strictObject({ at: Instant, firedSeconds: z.number(), resolvedSeconds: z.number() });
+export type AlertReturn = z.infer<typeof AlertReturn>;
+
 /** A stored alert with a reference to the original request body. */
 export const AlertRecord = z.strictObject({
   id: z.string(),
@@ -170,6 +178,8 @@ export const AlertRecord = z.strictObject({
    * is when it last fired, by the source's clock.
    */
   noData: z.strictObject({ since: Instant, firedAt: Instant.optional() }).optional(),
+  /** The latest times that it fired again, oldest first. */
+  returns: z.array(AlertReturn).optional(),
 });
 export type AlertRecord = z.infer<typeof AlertRecord>;
 

@@ -36,6 +36,8 @@ export const Rediagnosis = z.strictObject({
   checks: z.int(),
   changeChecks: z.int(),
   restarts: z.int(),
+  /** How many checks the returns of a flapping alert have caused, and when the latest was. */
+  returnChecks: z.strictObject({ count: z.int(), at: Instant }).optional(),
   /** The hashes of the evidence that checks have stored, for retention. */
   evidence: z.array(z.string()),
 });

@@ -1,6 +1,6 @@
 import { type Alert, isMoreSevere } from '../../contracts/alerts/alert.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
+import type { AlertRecord, AlertReturn, Incident } from '../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import type { CorrelationKey, Fingerprint } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -16,6 +16,8 @@ interface AlertState extends IncomingAlert {
   record: Stored<AlertRecord> | undefined;
   /** When its incident recovered, if it did. */
   recoveredAt?: Instant | undefined;
+  /** Set if its incident accepts it only because it may be flapping. */
+  isLateReturn?: boolean;
 }
 
 /** The decision for one alert. `id` is the ID of its record. */
@@ -52,12 +54,18 @@ export async function routeAlerts(
   const loadIncident = createIncidentLoader(store, tenant);
   const distinct = batch.filter((alert) => batch.find(({ hash }) => hash === alert.hash) === alert);
   const states = await Promise.all(distinct.map((alert) => loadAlertState(store, context, alert, loadIncident)));
-  const classified = states.map((state) => ({ ...state, result: classifyAlert(context, state) }));
-  const firstNew = classified.find(({ result }) => result === 'joined');
-
   const correlation = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hashJson(key)));
   const owner = correlation && (await loadIncident(correlation.value.incident))?.value;
   const isJoinable = owner !== undefined && acceptsNewAlerts(context, owner, correlation?.value.until ?? '');
+  // An alert that returns together with new ones is part of their outage.
+  const hasNewAlert = states.some((state) => classifyAlert(context, state) === 'joined');
+  const classified = states
+    .map((state) => {
+      const hasOtherIncident = isJoinable ? owner.id !== state.fingerprint?.value.incident : hasNewAlert;
+      return state.isLateReturn && hasOtherIncident ? { ...state, record: undefined } : state;
+    })
+    .map((state) => ({ ...state, result: classifyAlert(context, state) }));
+  const firstNew = classified.find(({ result }) => result === 'joined');
   const destination = isJoinable ? owner.id : deriveIncidentId(delivery, firstNew?.ordinal ?? 0);
   if (firstNew !== undefined && !isJoinable) firstNew.result = 'opened';
 
@@ -95,6 +103,14 @@ function acceptsAlerts(incident: Incident, { delivery, workflow, user }: IngestC
   return mergedInto === undefined && secondsBetween(closedAt, delivery.receivedAt) < windowSeconds;
 }
 
+/** Whether an alert fires again, within the window of flapping, after its incident has closed without a fix or a user. */
+function mayBeFlapping(context: IngestContext, incident: Incident, alert: Alert, { resolvedAt }: AlertRecord): boolean {
+  const { status, closedAs, mergedInto } = incident;
+  if (status !== 'closed' || closedAs === 'manual' || mergedInto !== undefined) return false;
+  if (context.user !== undefined || alert.status !== 'firing' || resolvedAt === undefined) return false;
+  return secondsBetween(resolvedAt, context.delivery.receivedAt) < context.flappingWindowSeconds;
+}
+
 function createIncidentLoader(store: Store, tenant: string): IncidentLoader {
   const loaded = new Map<string, ReturnType<IncidentLoader>>();
   return (id) => {
@@ -115,10 +131,11 @@ async function loadAlertState(
   const fingerprint = await loadItem(store, schemas.fingerprint, key);
   if (fingerprint === undefined) return { ...alert, fingerprint, record: undefined };
   const incident = (await loadIncident(fingerprint.value.incident))?.value;
-  const record =
-    incident && acceptsAlerts(incident, context)
-      ? await loadItem(store, schemas.alert, keys.alert(tenant, incident.id, fingerprint.value.alert))
-      : undefined;
+  const recordKey = keys.alert(tenant, fingerprint.value.incident, fingerprint.value.alert);
+  const stored = incident && (await loadItem(store, schemas.alert, recordKey));
+  const isAccepted = incident !== undefined && acceptsAlerts(incident, context);
+  const isLateReturn = !isAccepted && !!stored && mayBeFlapping(context, incident, alert.alert, stored.value);
+  const record = isAccepted || isLateReturn ? stored : undefined;
   // A merge may have moved the alert between these reads.
   if (record === undefined && (await store.get(key))?.rev !== fingerprint.rev)
     return loadAlertState(store, context, alert, loadIncident);
@@ -126,6 +143,7 @@ async function loadAlertState(
     ...alert,
     fingerprint,
     record,
+    isLateReturn,
     recoveredAt: isHealthyAgain(incident?.status) ? incident.closedAt : undefined,
   };
 }
@@ -208,9 +226,29 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
     const isWorse = result === 'refired' && hasWorsened(alert, record.value.alert);
     const latest = isWorse ? { alert, contentType, raw: await context.storePayload() } : {};
     const state = { resolvedAt, resolvedWithoutData: resolvedAt ? alert.alarm?.lacksData : undefined, noData };
-    writes.push(updateItem(schemas.alert, record, { ...record.value, ...latest, ...state }));
+    const hasReturned = result === 'refired' && (record.value.resolvedAt !== undefined || isNewFiring(change));
+    const returned = hasReturned && describeReturn(context, record.value, alert);
+    writes.push(updateItem(schemas.alert, record, { ...record.value, ...returned, ...latest, ...state }));
   }
   return writes;
+}
+
+/** As many as the highest threshold of flapping needs. */
+const maxReturns = 20;
+
+/** Returns the fields that record how an alert fired again. After a long gap, its earlier start no longer dates the failure. */
+function describeReturn({ now, workflow }: IngestContext, record: AlertRecord, { startedAt = now }: Alert) {
+  const { returns = [], receivedAt, noData, resolvedAt = noData?.since ?? now } = record;
+  const latest: AlertReturn = {
+    at: now,
+    firedSeconds: secondsBetween(returns.at(-1)?.at ?? receivedAt, resolvedAt),
+    resolvedSeconds: secondsBetween(resolvedAt, now),
+  };
+  const isNewStart = latest.resolvedSeconds >= workflow.correlationWindowSeconds;
+  return {
+    returns: [...returns, latest].slice(-maxReturns),
+    ...(isNewStart && { alert: { ...record.alert, startedAt } }),
+  };
 }
 
 /**

@@ -64,6 +64,8 @@ export interface AlertDelivery {
 /** What the transactions of one delivery share. */
 export interface IngestContext extends AlertDelivery {
   workflow: WorkflowSettings;
+  /** For how long a resolved alert still belongs to its incident. */
+  flappingWindowSeconds: number;
   /** Stores the redacted body on first use and returns its digest. */
   storePayload(): Promise<string>;
 }

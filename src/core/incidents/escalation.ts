@@ -21,6 +21,9 @@ export interface Escalation {
   waitEndsAt?: Incident['waitEndsAt'];
 }
 
+const flappingNotice =
+  'An alert keeps resolving and firing again. You will hear of it at once if it stays or anything changes, and otherwise less and less often.';
+
 type NewIncident = Omit<Incident, 'status' | 'reason'>;
 type Notified = NonNullable<Incident['notified']>;
 
@@ -57,6 +60,7 @@ export function buildEscalation(
     event: status,
     audience: 'approvers',
     ...(!isNew && { users: [] }),
+    ...(incident.flapping && { message: flappingNotice }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });
   return {

@@ -60,6 +60,7 @@ export async function ingestAlerts(
   const context: IngestContext = {
     ...input,
     workflow: (await ports.settings.read(tenant, 'workflow')).value,
+    flappingWindowSeconds: (await ports.settings.read(tenant, 'suppression')).value.flapping.windowSeconds,
     storePayload() {
       raw ??= input.redactBody().then((bytes) => ports.objects.put(bytes));
       return raw;

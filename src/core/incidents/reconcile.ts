@@ -1,6 +1,6 @@
 import { isMoreSevere } from '../../contracts/alerts/alert.ts';
-import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
@@ -16,7 +16,10 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { reconciliationId } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { anyRequest, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { forgetEscalationReason } from './escalation.ts';
+import { type FlapState, hasNewAlerts, isExpectedBack, isFlapping, judgeReturns } from './flapping.ts';
 import { findOtherOutage } from './other-faults.ts';
+import { claimReturnCheck } from './rediagnosis/schedule.ts';
 import { claimResolutionCheck, describeClosing, getResolutionTime, needsOwnReading } from './resolution.ts';
 import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
@@ -42,11 +45,10 @@ const unansweredPauseSeconds = { min: 8 * 3600, max: 7 * 86_400 };
 const recoveryGraceSeconds = 900;
 /** A disturbance that lasts this long after a fix is a problem of its own, so its alerts are investigated. */
 const disturbanceGraceSeconds = 900;
+/** More reports of flapping than this no longer lengthen the pause between them. */
+const maxReports = 5;
 
-interface State {
-  incident: Incident;
-  alerts: AlertRecord[];
-  remediations: Remediation[];
+interface State extends FlapState {
   /** A fix began to change its target and was neither completed nor rolled back. */
   hasUnfinishedFix: boolean;
   /** A user's request has left the incident to them, so resolved alerts do not close it. */
@@ -55,13 +57,11 @@ interface State {
   noticeSeconds: number;
   /** Of the fixes that have run in this investigation. */
   verifications: Verification[];
-  flapping: SuppressionSettings['flapping'];
-  groupWaitSeconds: number;
-  now: Instant;
+  workflow: WorkflowSettings;
 }
 
-/** `later` keeps the outbox row, so that the sweep decides again every minute. */
-type NextStep = 'none' | 'later' | 'close' | 'investigate' | 'expire_review';
+/** `later` keeps the outbox row, so that the sweep decides again every minute. So does `hold`, for a flapping alert. */
+type NextStep = 'none' | 'later' | 'hold' | 'close' | 'investigate' | 'expire_review';
 
 type ReconcilePorts = Pick<Ports, 'store' | 'settings' | 'clock'>;
 type Scope = { tenant: string; incident: string };
@@ -100,16 +100,33 @@ async function reconcile(ports: ReconcilePorts, scope: Scope, confirmedRevision?
       const claim = claimResolutionCheck(current, resolvedAt, now);
       return { output: { next: 'later', ...(claim && { checkSince: resolvedAt }) }, writes: claim ? [claim] : [] };
     }
-    const stored = withChanges(current, { resolution: undefined });
-    const wait = next === 'none' || next === 'later' ? await reviewWait(store, stored, now) : undefined;
+    const { flapping, refiredAt, log } = updateFlapping(state, next);
+    const stored = withChanges(current, { resolution: undefined, flapping, refiredAt });
+    const isIdle = next === 'none' || next === 'later' || next === 'hold';
+    const wait = isIdle ? await reviewWait(store, stored, now) : undefined;
     const objection = isConfirmed ? undefined : incident.resolution?.objection;
-    const change = wait ?? (await apply(store, stored, next, state, objection));
+    const change = combine({ log }, wait ?? (await apply(store, stored, next, state, objection)));
     // Nothing checks an objection any more, so it must not stay on the incident.
-    if (incident.resolution && change.writes.length === 0)
+    if ((incident.resolution || flapping !== incident.flapping) && change.writes.length === 0)
       change.writes.push(updateItem(schemas.incident, stored, stored.value));
-    if (wait !== undefined || next === 'later') return { output: { next: 'later' }, ...change };
+    const check = next === 'hold' ? await claimReturnCheck(store, incident, state.alerts, now) : undefined;
+    if (check) return { output: { next, checkSince: now }, ...combine(change, { writes: [check] }) };
+    if (wait !== undefined || next === 'later' || next === 'hold') return { output: { next: 'later' }, ...change };
     return { output: { next }, ...combine({ writes: [deleteItem(row)] }, change) };
   });
+}
+
+/** Returns the incident's fields about flapping as they should be now, and the audit entry for its start. */
+function updateFlapping(
+  state: State,
+  next: NextStep,
+): Pick<Incident, 'flapping' | 'refiredAt'> & Pick<Transition, 'log'> {
+  const { id, status, flapping, refiredAt } = state.incident;
+  const isOpen = next === 'investigate' || (next !== 'close' && !hasEnded(status));
+  if (!isOpen || !isFlapping(state)) return { log: [] };
+  const message = 'an alert keeps resolving and firing again, so the incident stays open and reports only what is new';
+  const entry = buildEntry(fromStep('deliver-outbox', state.now), 'flapping_detected', id, { message });
+  return { flapping: true, refiredAt, log: flapping ? [] : [entry] };
 }
 
 /**
@@ -137,7 +154,7 @@ export async function isWaitingForUser(ports: ReconcilePorts, incident: Incident
   if (!['escalated', 'waiting'].includes(incident.status) || incident.review !== undefined) return false;
   const state = await loadState(ports, incident);
   return (
-    decide(state) === 'none' &&
+    ['none', 'hold'].includes(decide(state)) &&
     state.alerts.some((alert) => getAlertState(alert) === 'firing') &&
     state.remediations.every(({ status }) => status === 'waiting' || status === 'ended') &&
     !state.hasUnfinishedFix &&
@@ -163,7 +180,7 @@ async function loadState({ store, settings, clock }: ReconcilePorts, incident: I
     noticeSeconds: await loadNoticeSeconds(store, remediations, clock.now()),
     verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
-    groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
+    workflow: (await settings.read(incident.tenant, 'workflow')).value,
     now: clock.now(),
   };
 }
@@ -212,11 +229,14 @@ function decide(state: State): NextStep {
   if (incident.status === 'waiting' && incident.review?.expiresAt !== undefined)
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
-  const isIdle = incident.status === 'escalated' || isHealthyAgain(incident.status) || incident.closedAs !== undefined;
-  if (!incident.dirty || !isIdle || isPaused(state)) return 'none';
-  const isDamped =
-    incident.flapping && !hasNewAlerts(incident) && getInvestigationAge(state) < state.flapping.quietSeconds;
-  return isDamped || awaitsDisturbedFix(state) ? 'later' : 'investigate';
+  const { status, closedAs, closedAt = now, dirty } = incident;
+  const hasReturned = alerts.some(({ returns }) => (returns?.at(-1)?.at ?? '') > closedAt);
+  const isIdle = status === 'escalated' || isHealthyAgain(status) || closedAs !== undefined || hasReturned;
+  if (!dirty || !isIdle) return 'none';
+  const returns = judgeReturns(state);
+  if (returns === 'hold') return 'hold';
+  if (returns === undefined && isPaused(state)) return 'none';
+  return awaitsDisturbedFix(state) ? 'later' : 'investigate';
 }
 
 /**
@@ -257,6 +277,7 @@ function decideResolved(state: State): NextStep {
   if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';
   const mayHaveRun = ({ resolvedAt = now }: AlertRecord) => secondsBetween(resolvedAt, now) < state.noticeSeconds;
   if (state.noticeSeconds > 0 && alerts.some(mayHaveRun)) return 'later';
+  if (alerts.some((alert) => isExpectedBack(alert, state))) return 'later';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
   return !isQuiet && alerts.every(({ resolvedAt = now }) => isLikelyToRefire(incident, resolvedAt)) ? 'later' : 'close';
 }
@@ -266,8 +287,6 @@ const hasOutlastedAlerts = (verification: Verification, alerts: readonly AlertRe
   hasFixFailed(verification) &&
   verification.rollout.is === 'complete' &&
   alerts.every(({ resolvedAt = '' }) => resolvedAt <= verification.checkedAt);
-
-const hasNewAlerts = ({ alerts, triagedAlerts = alerts }: Incident): boolean => alerts > triagedAlerts;
 
 const getInvestigationAge = ({ incident, now }: State): number =>
   secondsBetween(incident.investigation?.startedAt ?? incident.openedAt, now);
@@ -283,6 +302,7 @@ async function apply(
   switch (verdict) {
     case 'none':
     case 'later':
+    case 'hold':
       return combine();
     case 'close':
       return buildClosing(store, stored, { reason: describeClosing(objection), closedAs: 'resolved' }, origin);
@@ -293,21 +313,26 @@ async function apply(
   }
 }
 
+const returnReasons = {
+  stayed: 'a flapping alert has kept firing for longer than usual',
+  due: 'an alert is still flapping',
+};
+
 async function investigateAgain(store: Store, stored: Stored<Incident>, state: State): Promise<Transition> {
-  const { incident, flapping, now } = state;
-  const origin = fromStep('deliver-outbox', now);
-  const isRefire = !hasNewAlerts(incident);
-  const refiredAt = [...(incident.refiredAt ?? []), ...(isRefire ? [now] : [])]
-    .filter((at) => secondsBetween(at, now) < flapping.windowSeconds)
-    .slice(-flapping.threshold);
-  const startsFlapping = !incident.flapping && refiredAt.length === flapping.threshold;
+  const { incident, workflow, now } = state;
+  const { flapping, refiredAt = [] } = stored.value;
+  const returns = judgeReturns(state);
   const backoff = Math.min((incident.investigation?.number ?? 0) * backoffStepSeconds, maxBackoffSeconds);
-  const waitSeconds = Math.max(state.groupWaitSeconds, Math.ceil(backoff - Math.max(0, getInvestigationAge(state))));
-  // A correction was made for the earlier alerts. It must not hide or downgrade a new outage.
-  const changed = withChanges(stored, { refiredAt, correction: undefined, ...(startsFlapping && { flapping: true }) });
-  const reason = isRefire ? 'an alert fired again' : 'a new alert arrived';
-  const message = `alerts fired again ${refiredAt.length} times, so the incident stays open until they have been resolved for ${flapping.quietSeconds} seconds`;
-  return combine(await buildReinvestigation(store, changed, { reason, waitSeconds }, origin), {
-    log: startsFlapping ? [buildEntry(origin, 'flapping_detected', incident.id, { message })] : [],
+  const waitSeconds = Math.max(workflow.groupWaitSeconds, Math.ceil(backoff - Math.max(0, getInvestigationAge(state))));
+  const changed = withChanges(stored, {
+    // A correction was made for the earlier alerts. It must not hide or downgrade a new outage.
+    correction: undefined,
+    // A flapping incident is investigated only for a reason that its users must hear of.
+    ...(flapping && (returns !== undefined || hasNewAlerts(incident)) && forgetEscalationReason(incident)),
+    ...(returns === 'due' && { refiredAt: [...refiredAt, now].slice(-maxReports) }),
+    ...(secondsBetween(incident.closedAt ?? now, now) >= workflow.correlationWindowSeconds && { restartedAt: now }),
   });
+  const usual = hasNewAlerts(incident) ? 'a new alert arrived' : 'an alert fired again';
+  const reason = returns === 'stayed' || returns === 'due' ? returnReasons[returns] : usual;
+  return buildReinvestigation(store, changed, { reason, waitSeconds }, fromStep('deliver-outbox', now));
 }

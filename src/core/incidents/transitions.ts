@@ -213,6 +213,7 @@ export async function buildEnding(
     closedAt: ending.closedAt ?? at,
     dirty: false,
     flapping: undefined,
+    refiredAt: undefined,
     waitEndsAt: undefined,
     needsNoAction: undefined,
     resolution: undefined,

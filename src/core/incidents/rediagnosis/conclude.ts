@@ -12,8 +12,9 @@ import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { filterPlannable } from '../../planning/suggestions.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
+import { forgetEscalationReason } from '../escalation.ts';
 import { prepareReplacement } from '../pending-plans.ts';
-import type { Origin, Transition } from '../transitions.ts';
+import { type Origin, type Transition, withChanges } from '../transitions.ts';
 import { compareAnswers, hashFinding } from './answer.ts';
 
 /** A finding can be absent between two crashes, and an alert resolves some minutes after its cause has ended. */
@@ -51,9 +52,10 @@ export async function concludeCheck(
   if (origin.at < settledAt && check.answer.findings.every((hash) => state.knownFindings.includes(hash)))
     return { next: { ...next, nextAt: next.nextAt && [next.nextAt, settledAt].sort()[0] } };
 
+  // Users of a flapping incident hear little of it, so they are told also if the new cause has the same title.
   const { pending, restart } = await prepareReplacement(
     store,
-    incident,
+    incident.value.flapping ? withChanges(incident, forgetEscalationReason(incident.value)) : incident,
     { reason: 'the diagnosis has changed' },
     origin,
   );

@@ -1,5 +1,5 @@
-import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { type Instant, secondsBetween, toInstant, toMillis } from '../../../contracts/common/time.ts';
+import { type AlertRecord, getAlertState, type Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { Answer, Rediagnosis } from '../../../contracts/incidents/rediagnosis.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
@@ -21,6 +21,8 @@ export const sweepLimits = { jobs: 100, incidentsPerJob: 25 };
 const intervalSeconds = { min: 60, max: 3840 };
 /** While pods are starting, the interval doubles only after this many checks. */
 const earlyChecksPerInterval = 4;
+/** The shortest time between two checks of a flapping incident. It doubles after this many, because each stores evidence. */
+const returnInterval = { seconds: 120, checks: 100 };
 
 /** Loads the state of an incident's checks. There is none before its first diagnosis. */
 export const loadRediagnosis = (store: Store, { tenant, id }: Pick<Incident, 'tenant' | 'id'>) =>
@@ -86,6 +88,21 @@ export async function queueDueChecks(ports: SchedulePorts, share: SweepShare): P
       throw error;
     });
   }
+}
+
+/**
+ * Builds the write that claims a check for the latest return of a flapping alert. The check takes the place of an
+ * investigation, and starts one if the diagnosis has changed. Returns undefined if none is due.
+ */
+export async function claimReturnCheck(store: Store, incident: Incident, alerts: readonly AlertRecord[], now: Instant) {
+  const stored = await loadRediagnosis(store, incident);
+  if (stored === undefined || stored.value.restarts >= limits.restarts) return undefined;
+  const { count = 0, at } = stored.value.returnChecks ?? {};
+  const isUnchecked = (alert: AlertRecord) =>
+    getAlertState(alert) === 'firing' && (alert.returns?.at(-1)?.at ?? '') > (at ?? '');
+  const minSeconds = returnInterval.seconds * 2 ** Math.floor(count / returnInterval.checks);
+  if (!alerts.some(isUnchecked) || (at !== undefined && secondsBetween(at, now) < minSeconds)) return undefined;
+  return updateItem(schemas.rediagnosis, stored, { ...stored.value, returnChecks: { count: count + 1, at: now } });
 }
 
 /** Makes a check that could not run due again, unless the incident's checks have stopped. It does not count as a check. */

@@ -1,7 +1,13 @@
 import type { Migration } from '../migration.ts';
+import { migrateFlapping } from './flapping.ts';
 import { migratePolicy } from './policy.ts';
 import { migrateUserSteps } from './user-steps.ts';
 import { migrateVerifications } from './verification.ts';
 
 /** From format 6 to 7, with one migration for each feature. Each one sees the results of those before it. */
-export const fromFormat6: readonly Migration[] = [migratePolicy, migrateUserSteps, migrateVerifications];
+export const fromFormat6: readonly Migration[] = [
+  migratePolicy,
+  migrateUserSteps,
+  migrateVerifications,
+  migrateFlapping,
+];

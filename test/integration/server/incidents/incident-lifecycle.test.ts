@@ -105,18 +105,6 @@ test.for(['incident_opened', 'incident_triaged', 'incident_diagnosed', 'plan_cre
   },
 );
 
-test('keeps a flapping incident open until its alert stays resolved', async () => {
-  const server = await startLifecycleServer();
-  for (let cycle = 0; cycle < 8; cycle++) {
-    await server.fire(unexplained);
-    await server.reach('escalated');
-    await server.resolve(unexplained);
-  }
-  expect(await server.incident()).toMatchObject({ status: 'escalated', flapping: true, investigation: { number: 4 } });
-  await server.pass(1800);
-  expect((await server.incident()).status).toBe('closed');
-});
-
 test('users manage, split, merge and find incidents', async () => {
   const server = await startLifecycleServer();
   const slow = { ...unexplained, alertname: 'Slow' };

@@ -175,10 +175,10 @@ test('a flapping alert must stay resolved for longer than its cycle before a fix
     await server.fire(cart);
     await server.until('a plan', () => findPendingApproval(server));
     await server.pass(300);
-    // The fault stays in the last cycle, so that the plan has something to fix.
-    if (cycle < 3) server.demo.seed('demo-healthy');
+    // From the second cycle on, the incident stays open with its plan, so the fault stays too.
+    if (cycle === 0) server.demo.seed('demo-healthy');
     await server.resolve(cart);
-    if (cycle < 3) server.demo.seed('demo-memory');
+    if (cycle === 0) server.demo.seed('demo-memory');
   }
   const resolvedAt = server.now();
   expect(await server.incident()).toMatchObject({ status: 'waiting', flapping: true });

@@ -126,3 +126,13 @@ test('a file with a removed field is refused with its replacement, and one witho
   writeFileSync(join(folder, 'recovery.json'), JSON.stringify(recovery));
   expect(readDefaultConfig(folder, layer).config.recovery.minRequests).toBe(minRequests);
 });
+
+test.each([
+  [3, 2],
+  [10, 10],
+])('a flapping setting with the threshold %i gets the new window, and the threshold %i', async (earlier, threshold) => {
+  const flapping = { threshold: earlier, windowSeconds: 3600, quietSeconds: 600 };
+  const { settings } = await migrate(6, saved('suppression', { ...defaults.suppression, flapping }));
+  const { value } = await settings.read(tenant, 'suppression');
+  expect(value.flapping).toEqual({ threshold, windowSeconds: 604_800, quietSeconds: 600 });
+});

@@ -13,6 +13,8 @@ import { findIndicator, type Round, recordSample, type Sample } from './round.ts
 
 /** Firing alerts come first, so the others are good whenever these are. */
 const maxAlerts = 8;
+/** An alert that flaps more slowly would hold up the verdict for hours. */
+const maxCycleSeconds = 1800;
 
 /** Measures each alert. If the wait for alerts is turned off, one that fires is no indicator. */
 export async function readAlerts(round: Round): Promise<Indicator[]> {
@@ -39,7 +41,7 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   const { alertResolveSeconds = defaultAlertResolveSeconds } = round.settings;
   // An alert on a long window fires for as long as that includes the time before the fix.
   const lagSeconds = Math.max(alertResolveSeconds, findIndicator(round, getQueryId(record))?.lagSeconds ?? 0);
-  const outrankedBy = round.incident.flapping ? undefined : findOwnQuery(round, record);
+  const outrankedBy = getCycleSeconds(round, record) > 0 ? undefined : findOwnQuery(round, record);
   const work = isWork(round, record) && { isWork: true as const };
   const indicator = recordSample(
     round,
@@ -69,18 +71,23 @@ const isWork = (round: Round, record: AlertRecord): boolean =>
 
 /** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
 function measureAlert(round: Round, record: AlertRecord, name: string): Sample {
-  const { incident, now, elapsedSeconds, rollout } = round;
+  const { now, elapsedSeconds, rollout } = round;
   const { alert, noData, resolvedAt = noData?.since } = record;
   if (resolvedAt === undefined)
     return { is: 'bad', message: `${name} is still firing in ${getSourceTitle(alert.source)}` };
   const periodSeconds = Math.max(0, ...(alert.alarm?.metrics ?? []).map((metric) => metric.periodSeconds ?? 0));
   if (isWork(round, record) && elapsedSeconds - (rollout.effectAt ?? 0) < periodSeconds)
     return { is: 'pending', message: `${name} still includes the time before the fix` };
-  const { flapping, refiredAt = [] } = incident;
-  const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
-  if (!flapping || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };
+  const cycleSeconds = getCycleSeconds(round, record);
+  if (cycleSeconds === 0 || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };
   return {
     is: 'pending',
     message: `${name} is flapping, so it must stay resolved for ${formatDuration(cycleSeconds)}`,
   };
+}
+
+/** Returns the longest recent time from one firing of a flapping alert to the next, or 0 if it does not flap. */
+function getCycleSeconds({ incident }: Round, { returns = [] }: AlertRecord): number {
+  const cycles = returns.map(({ firedSeconds, resolvedSeconds }) => firedSeconds + resolvedSeconds);
+  return incident.flapping ? Math.max(0, ...cycles.filter((seconds) => seconds <= maxCycleSeconds)) : 0;
 }
