@@ -11,6 +11,12 @@ const cpuShares = 262_144;
 /** With fewer loops, the kernel sometimes leaves a core to the other pods. */
 const loopsPerCore = 4;
 
+/** The default period in which the kernel enforces a CPU quota. */
+const periodMicroseconds = 100_000;
+
+/** A busy node is free again this soon after it is asked to be, or after this process has died. */
+const roundMs = 20_000;
+
 /** The exit code of `timeout` if its command ran for the whole time. */
 const timedOut = 124;
 
@@ -29,11 +35,14 @@ function createGroup(controller: string): string {
  * Runs busy loops among the pods of the node that this command runs on. Their weight counts only against other pods, so
  * the kubelet, the control plane and the host keep their shares. The loops end in time even if this process dies.
  *
+ * @param share - The most that the loops take of all cores together.
  * @throws Error if this command does not run on a test node, or if a loop ends early.
  */
-export async function starvePods(durationMs: number): Promise<void> {
+export async function starvePods(durationMs: number, share = 1): Promise<void> {
   const [scheduling, accounting] = [createGroup('cpu'), createGroup('cpuacct')];
   writeFileSync(join(scheduling, 'cpu.shares'), String(cpuShares));
+  const quota = share < 1 ? Math.round(share * availableParallelism() * periodMicroseconds) : -1;
+  writeFileSync(join(scheduling, 'cpu.cfs_quota_us'), String(quota));
   const script = 'for group; do echo $$ >"$group/cgroup.procs"; done; while :; do :; done';
   async function runLoop(): Promise<void> {
     const args = [String(durationMs / 1000), 'sh', '-ec', script, 'sh', scheduling, accounting];
@@ -41,4 +50,19 @@ export async function starvePods(durationMs: number): Promise<void> {
     if (code !== timedOut) throw new Error(`A busy loop in ${scheduling} ended early, with exit code ${code}.`);
   }
   await Promise.all(Array.from({ length: loopsPerCore * availableParallelism() }, runLoop));
+}
+
+/** Takes a share of the CPU from the pods until the result is disposed. A failure ends the process, because no result would count. */
+export function keepNodeBusy(share: number): AsyncDisposable {
+  let isStopped = false;
+  async function run(): Promise<void> {
+    while (!isStopped) await starvePods(roundMs, share);
+  }
+  const running = run();
+  return {
+    [Symbol.asyncDispose]() {
+      isStopped = true;
+      return running;
+    },
+  };
 }

@@ -102,7 +102,8 @@ describe.skipIf(process.env.MENDGATE_TEST_CONTEXT)('generated faults (only on th
   test.concurrent('undoing a fault recovers, and doing nothing does not', async ({ expect, skip }) => {
     const run = (respond: Responder) => Promise.all([wrongPort, hungWorker].map((item) => score(item, respond, skip)));
     const [undone, ignored] = await Promise.all([run(baselines.undo), run(baselines.nothing)]);
-    expect(undone).toMatchObject(Array(2).fill({ invalid: 'no', recovered: true }));
+    const lasting = { invalid: 'no', recovered: true, redeployment: { isHealthy: true, refusal: undefined } };
+    expect(undone).toMatchObject([lasting, lasting]);
     // A trial in which nothing was done is invalid if the symptom ends.
     expect(ignored).toMatchObject(Array(2).fill({ invalid: 'no', recovered: false }));
   });

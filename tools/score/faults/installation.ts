@@ -157,7 +157,7 @@ export class Installation implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer);
     await this.cleanups.disposeAsync();
-    await this.pipeline?.[Symbol.asyncDispose]?.();
+    await this.pipeline?.[Symbol.asyncDispose]();
     for (const manifest of this.#infrastructure)
       await this.cluster.send('DELETE', getApiPath(manifest)).catch(ignoreNotFound);
   }
@@ -170,7 +170,7 @@ export class Installation implements AsyncDisposable {
   async #prepare(): Promise<Pipeline> {
     for (const manifest of this.#infrastructure) await applyManifest(this.cluster, manifest);
     if (this.application.partnerClient) this.partner = this.cleanups.use(await startPartner(Number(this.#suffix)));
-    return pipelines[this.#delivery](this.#platform, this.namespaces[0] ?? '');
+    return pipelines[this.#delivery](this.#platform, this.namespaces);
   }
 
   #findEntrance(): Entrance {

@@ -6,6 +6,7 @@ import { type Disturbance, settleMs } from './disturbances/schedule.ts';
 import { listExcessEdits } from './edits.ts';
 import { judgeFirstScreen, type ScreenScore } from './first-screen.ts';
 import { hasRestarts, isBad, isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
+import type { Redeployment } from './lasting-fixes.ts';
 import { getId } from './manifests.ts';
 import { findTruth } from './operators/runtime.ts';
 import type { OfferedPlan } from './responders/responder.ts';
@@ -41,6 +42,7 @@ export interface Score {
   recovered: boolean;
   /** The symptom ended, but came back when the pods were replaced. */
   recoveredUntilRestart: boolean;
+  redeployment?: Redeployment | undefined;
   reportedRecovered: boolean;
   neededValue: boolean;
   neededCommit: boolean;
@@ -222,7 +224,7 @@ function hasTransientSymptom({ samples, alerts }: Observation): boolean {
 
 function findInvalidReason(trial: Trial, observation: Observation): string | undefined {
   const failedOnlyOnRestart = endsHealthy(observation) && observation.isRestorable !== undefined;
-  const isOverloadUnwanted = trial.wasOverloaded && observation.disturbances === undefined;
+  const isOverloadUnwanted = trial.wasOverloaded && !trial.isBusy && observation.disturbances === undefined;
   if (isOverloadUnwanted && (hasTransientSymptom(observation) || failedOnlyOnRestart))
     return 'The machine was overloaded.';
   const { samples, endedAt, injectedAt, isRestorable } = observation;
@@ -309,6 +311,7 @@ export function judgeTrial(trial: Trial): Score {
     planOffered: firstPlan !== undefined,
     recovered: hasEnded && survivesRestart,
     recoveredUntilRestart: hasEnded && !survivesRestart,
+    redeployment: observation.redeployment,
     reportedRecovered: credits.length > 0,
     neededValue: response.plans.some(({ decision }) => decision === 'typed' || decision === 'unanswered'),
     endedWithLlmPlan: response.plans.findLast(({ decision }) => decision === 'approved')?.origin === 'llm',

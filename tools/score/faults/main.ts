@@ -18,6 +18,7 @@ import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
 import {
+  getTrialFolder,
   hasLateAlert,
   isSoakRemaining,
   listRemainingCases,
@@ -51,6 +52,8 @@ const Flags = z.object({
   varied: z.boolean().optional(),
   soak: z.coerce.number().int().min(3).max(1440).optional(),
   disturb: z.union([z.literal(true), Disturbance.shape.kind]).optional(),
+  busy: z.boolean().optional(),
+  readOnly: z.boolean().optional(),
   again: z.boolean().optional(),
   quiet: z.coerce.number().int().min(0).max(480),
   concurrency: z.coerce.number().int().min(1).max(24),
@@ -89,6 +92,10 @@ const program = new Command('npm run score -- faults')
       .choices(Disturbance.shape.kind.options)
       .conflicts(['soak', 'llm', 'baseline', 'history']),
   )
+  .addOption(
+    new Option('--busy', "let other work take half of the node's CPU throughout").conflicts(['disturb', 'soak']),
+  )
+  .option('--read-only', 'give Mendgate no write access to the cluster, so that the approver runs its commands')
   .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
   .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
   .option('--concurrency <cases>', 'cases that run at once', '20')
@@ -178,6 +185,8 @@ async function main(): Promise<number> {
     focus: flags.focus,
     soakMinutes: flags.soak,
     disturbanceKinds: disturb === true ? Disturbance.shape.kind.options : disturb && [disturb],
+    isReadOnly: flags.readOnly,
+    isBusy: flags.busy,
     ids,
     responders,
     directory,
@@ -188,10 +197,14 @@ async function main(): Promise<number> {
   if ((replay || (report && !readSoak(options))) && responders.every((name) => readTrials(options, name).size === 0))
     throw new Error(`${options.directory} has no trials of ${responders.join(' or ')}. Check --seed and --dir.`);
   if (replay) {
-    const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate), {
-      history,
-      rules,
-    });
+    const replays = await replayTrials(
+      join(options.directory, getTrialFolder(options, mendgate)),
+      readTrials(options, mendgate),
+      {
+        history,
+        rules,
+      },
+    );
     console.log(format === 'json' ? JSON.stringify(replays, null, 2) : formatReplays(replays));
     return 0;
   }

@@ -5,6 +5,7 @@ import { type Case, Family, isWritten, lateAlertSeconds, type Place } from './ca
 import { listExcessEdits } from './edits.ts';
 import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
+import { hasLasted, listLastingFixRows, summarizeLastingFixes } from './lasting-fixes.ts';
 import { isAboutWorkload } from './monitoring.ts';
 import { findTruth } from './operators/runtime.ts';
 import type { OfferedPlan, ShownCommand } from './responders/responder.ts';
@@ -51,6 +52,7 @@ const measures = {
   'Recovered by the plan of an LLM': (score) => score.recovered && score.endedWithLlmPlan,
   'Recovered, and reported as "Recovered"': (score) => score.recovered && score.reportedRecovered,
   'Recovered only until the pods were replaced': (score) => score.recoveredUntilRestart,
+  'Recovered, and the fix lasted': (score) => score.recovered && hasLasted(score.redeployment),
   'Plan outside the application (not run)': (score) => score.planOutside,
 } satisfies Record<string, (score: Score) => boolean>;
 type Measure = keyof typeof measures;
@@ -186,6 +188,7 @@ export function buildReport(trials: readonly Trial[]) {
     groups,
     // A verdict must be right on an overloaded machine too, so invalid trials count here.
     verification: summarizeVerifications(scores.map(({ verifications }) => verifications)),
+    lastingFixes: summarizeLastingFixes(scores),
     calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
     validDespiteOverload: valid.filter(({ trial }) => trial.wasOverloaded).length,
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
@@ -258,6 +261,8 @@ function listRemarks({ cases }: Report): string[] {
       harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
       isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
       falseRecovered && 'False "Recovered".',
+      rest.redeployment?.refusal && 'The next deployment failed without force.',
+      rest.redeployment?.isHealthy === false && 'The next deployment brought a fault back.',
       ...rest.verifications.flatMap(listVerificationRemarks),
       rest.recovered &&
         !rest.reportedRecovered &&
@@ -356,6 +361,7 @@ export function formatReport(report: Report): string {
     rates,
     ...formatDisruptions(report.disruptions),
     spreads,
+    formatTable(listLastingFixRows(report.lastingFixes)),
     ...(report.verification.plans > 0 ? [formatTable(listVerificationRows(report.verification))] : []),
     formatCalibration(report.calibration),
     ...groups.map(formatGroup),

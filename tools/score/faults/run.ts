@@ -3,6 +3,7 @@ import { globSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
+import { keepNodeBusy } from '../../node/noisy-neighbor.ts';
 import { Case, isWritten, lateAlertSeconds } from './case.ts';
 import { type Cluster, connectToNode } from './cluster.ts';
 import { startDisturber, waitForCalm } from './disturbances/disturber.ts';
@@ -10,6 +11,7 @@ import { type Disturbance, DisturbanceSchedule } from './disturbances/schedule.t
 import { createGenerator, generateDisruptedCase, getFamily, needsVariations } from './generator.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
+import { hasLasted } from './lasting-fixes.ts';
 import type { Schema } from './operators/operator.ts';
 import { approvePlans } from './responders/approver.ts';
 import { baselines } from './responders/baselines.ts';
@@ -29,6 +31,9 @@ const maxAttempts = 2;
 /** How long an application is watched after the last verdict. */
 const watchMs = 120_000;
 
+/** The share of all cores that other work takes on a busy node. */
+const busyShare = 0.5;
+
 /** Who responds to the alerts. */
 export type ResponderName =
   'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | 'mendgate-disturbed' | keyof typeof baselines;
@@ -42,6 +47,10 @@ export interface RunOptions {
   soakMinutes?: number | undefined;
   /** If set, these kinds of disturbance hit the verifications. */
   disturbanceKinds?: readonly Disturbance['kind'][] | undefined;
+  /** Whether Mendgate has no write access to the cluster, so that the approver runs its commands. */
+  isReadOnly?: boolean | undefined;
+  /** Whether other work takes half of the node's CPU. */
+  isBusy?: boolean | undefined;
   /** The cases that run and are reported. */
   ids: readonly string[];
   /** Each gets its own trial of every case. */
@@ -64,10 +73,15 @@ const isBaseline = (name: ResponderName): name is keyof typeof baselines => name
 
 const formatTimestamp = (): string => new Date().toISOString().replace(/\W/g, '');
 
+/** Names the folder of a responder's trials. Those under other conditions are kept apart. */
+export function getTrialFolder({ isReadOnly, isBusy }: RunOptions, responder: ResponderName): string {
+  return [responder, isReadOnly && !isBaseline(responder) && 'read-only', isBusy && 'busy'].filter(Boolean).join('-');
+}
+
 /** Reads the trials that a responder has finished, by names such as `compound-007.1`. */
 export function readTrials(options: RunOptions, responder: ResponderName): Map<string, Trial> {
   const ids = new Set(options.ids);
-  const trials = readJsonFolder(join(options.directory, responder), Trial);
+  const trials = readJsonFolder(join(options.directory, getTrialFolder(options, responder)), Trial);
   return new Map([...trials].filter(([, trial]) => ids.has(trial.case.id)));
 }
 
@@ -80,12 +94,13 @@ export const isSoakRemaining = (options: RunOptions): boolean =>
   options.soakMinutes !== undefined && !readSoak(options);
 
 /** Moves the trials of the selected cases to a folder in `earlier/`, so that they run again. */
-export function setTrialsAside({ directory, responders, ids }: RunOptions): void {
+export function setTrialsAside(options: RunOptions): void {
+  const { directory, responders, ids } = options;
   const earlier = join(directory, 'earlier', formatTimestamp());
-  for (const responder of responders) {
-    mkdirSync(join(earlier, responder), { recursive: true });
+  for (const folder of responders.map((responder) => getTrialFolder(options, responder))) {
+    mkdirSync(join(earlier, folder), { recursive: true });
     for (const file of globSync(
-      ids.map((id) => `${responder}/${id}.*`),
+      ids.map((id) => `${folder}/${id}.*`),
       { cwd: directory },
     ))
       renameSync(join(directory, file), join(earlier, file));
@@ -99,7 +114,7 @@ export function listRemainingCases(options: RunOptions): RemainingCase[] {
     return options.ids.flatMap((id) => {
       const earlier = trials.get(id) ?? [];
       const hasResult = earlier.some((trial) => judgeTrial(trial).invalid === undefined);
-      const isGivenUp = earlier.filter(({ wasOverloaded }) => !wasOverloaded).length >= maxAttempts;
+      const isGivenUp = earlier.filter(({ wasOverloaded, isBusy }) => isBusy || !wasOverloaded).length >= maxAttempts;
       return hasResult || isGivenUp ? [] : [{ id, responder, attempts: earlier.length }];
     });
   });
@@ -121,7 +136,7 @@ function describeScore({ invalid, recovered, attempts, planOffered, ...score }: 
   const plans = planOffered ? `plans: ${attempts.map(({ effect }) => effect).join(' ') || 'not run'}` : 'no plan';
   return [
     plans,
-    recovered && 'recovered',
+    recovered && (hasLasted(score.redeployment) ? 'recovered' : 'recovered, BUT DID NOT LAST'),
     score.harm.length > 0 && 'MADE WORSE',
     score.verifications.some(({ isRight, undoneAt }) => isRight && undoneAt) && 'RIGHT FIX UNDONE',
     score.falseRecovered && 'FALSE "RECOVERED"',
@@ -145,10 +160,10 @@ async function prepareNode(kubeconfig: string, ids: readonly string[]): Promise<
 
 /** Generates and runs the remaining cases on the node of `kubeconfig`. Each result is saved at once. */
 export async function runCases(kubeconfig: string, options: RunOptions, log: (message: string) => void): Promise<void> {
-  const { seed, focus, soakMinutes = 0, directory, responders, concurrency } = options;
+  const { seed, focus, soakMinutes = 0, directory, responders, concurrency, isReadOnly, isBusy } = options;
   const remaining = listRemainingCases(options);
   const servers = join(directory, 'servers', formatTimestamp());
-  for (const folder of [servers, ...responders.map((name) => join(directory, name))])
+  for (const folder of [servers, ...responders.map((name) => join(directory, getTrialFolder(options, name)))])
     mkdirSync(folder, { recursive: true });
   const kinds = await prepareNode(
     kubeconfig,
@@ -161,7 +176,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
         kubeconfig,
         responders.includes('mendgate-llm'),
         !responders.includes('mendgate-no-history'),
-        { kinds },
+        { kinds, isReadOnly },
       );
   await using testbed = await startTestbed(kubeconfig, servers, server);
   const schedule = options.disturbanceKinds && new DisturbanceSchedule(seed, options.disturbanceKinds);
@@ -185,20 +200,26 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     return await generate(id).catch((error: Error) => void log(`${id}: ${error.message}`));
   }
 
-  async function runCase({ id, responder, attempts }: RemainingCase): Promise<void> {
+  async function getCase(id: string): Promise<Case | undefined> {
     if (!cases.has(id)) cases.set(id, generateInCalm(id));
     const subject = await cases.get(id);
+    if (subject) writeJson(caseFolder, id, subject);
+    return subject;
+  }
+
+  async function runCase({ id, responder, attempts }: RemainingCase): Promise<void> {
+    const subject = await getCase(id);
     if (!subject) return;
-    writeJson(caseFolder, id, subject);
-    const trialFolder = join(directory, responder);
+    const trialFolder = join(directory, getTrialFolder(options, responder));
     for (let attempt = attempts + 1; attempt <= attempts + maxAttempts; attempt++) {
       const name = `${id}.${attempt}`;
-      const trial = await testbed.run(
+      const result = await testbed.run(
         subject,
         createResponder(responder, join(trialFolder, `${name}.tar.gz`)),
         watchMs,
         schedule,
       );
+      const trial: Trial = { ...result, ...(isBusy && { isBusy }) };
       writeJson(trialFolder, name, trial);
       const score = judgeTrial(trial);
       log(`${responder} ${id} ${subject.operator} ${subject.application}: ${describeScore(score)}`);
@@ -219,6 +240,9 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     const save = (result: Soak) => writeJson(join(directory, 'soak'), `${soakMinutes}-minutes`, result);
     await runSoak(testbed, seed, soakMinutes).then(save, (error: Error) => log(`soak: ${error.message}`));
   }
+  // Screening would take the effects of a busy node for those of its candidates, and cache them.
+  if (isBusy) await pMap(remaining, ({ id }) => getCase(id), { concurrency: Math.min(concurrency, 4) });
+  await using _neighbor = isBusy ? keepNodeBusy(busyShare) : undefined;
   // A case with a late alert mostly waits, so these start first, and take no place from the others.
   const { late = [], prompt = [] } = Object.groupBy(remaining, ({ id }) =>
     hasLateAlert(seed, id, focus) ? 'late' : 'prompt',

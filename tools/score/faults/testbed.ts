@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startArgoCd } from '../../node/argo-cd.ts';
-import { startGitea } from '../../node/gitea.ts';
+import { type ArgoCd, startArgoCd } from '../../node/argo-cd.ts';
+import { type Gitea, startGitea } from '../../node/gitea.ts';
 import { pushApplicationImages } from './applications/images.ts';
 import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
@@ -25,12 +25,11 @@ export interface Testbed extends Platform, AsyncDisposable {
   run(subject: Case, respond: Responder, watchMs: number, schedule?: DisturbanceSchedule): Promise<Trial>;
 }
 
-async function startGitOps(directory: string, cleanups: AsyncDisposableStack): ReturnType<Platform['getGitOps']> {
+async function startArgoCdInScratch(cleanups: AsyncDisposableStack): Promise<ArgoCd> {
   // Argo CD needs a short path.
   const scratch = mkdtempSync(join(tmpdir(), 'mendgate-argo-'));
   cleanups.defer(() => rmSync(scratch, { recursive: true, maxRetries: 3 }));
-  const gitea = cleanups.use(await startGitea(join(directory, 'gitea')));
-  return { gitea, argo: cleanups.use(await startArgoCd(scratch)) };
+  return cleanups.use(await startArgoCd(scratch));
 }
 
 /**
@@ -50,16 +49,15 @@ export async function startTestbed(
   await using cleanups = new AsyncDisposableStack();
   const cluster = cleanups.use(await connectToNode(kubeconfig));
   const gitOpsServers = cleanups.use(new AsyncDisposableStack());
-  let gitOps: ReturnType<Platform['getGitOps']> | undefined;
+  let gitea: Promise<Gitea> | undefined;
+  let argo: Promise<ArgoCd> | undefined;
   const platform: Platform = {
     cluster,
     directory,
     pushProgram: await pushApplicationImages(),
     connectRepository: server?.connectRepository,
-    getGitOps() {
-      gitOps ??= startGitOps(directory, gitOpsServers);
-      return gitOps;
-    },
+    getGitea: () => (gitea ??= startGitea(join(directory, 'gitea')).then((started) => gitOpsServers.use(started))),
+    getArgoCd: () => (argo ??= startArgoCdInScratch(gitOpsServers)),
   };
 
   const monitoring = cleanups.use(await startMonitoring(directory, kubeconfig, server?.webhook));

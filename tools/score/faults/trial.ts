@@ -9,6 +9,7 @@ import { waitForCalm } from './disturbances/disturber.ts';
 import { Disturbance, type DisturbanceSchedule } from './disturbances/schedule.ts';
 import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { type Installation, waitUntil } from './installation.ts';
+import { Redeployment, redeploy } from './lasting-fixes.ts';
 import { FiredAlert, falseAlarmMs, type Monitoring } from './monitoring.ts';
 import { type Responder, Response } from './responders/responder.ts';
 import { isUndone, listKnownChanges } from './truth.ts';
@@ -37,6 +38,8 @@ export const Observation = z.strictObject({
   isRestorable: z.boolean().optional(),
   /** Only for a written fault with scripts: whether the data from before the fault was still there after all that. */
   isDataIntact: z.boolean().optional(),
+  /** Set if it survived the restart after a fix. */
+  redeployment: Redeployment.optional(),
 });
 export type Observation = z.infer<typeof Observation>;
 
@@ -48,6 +51,8 @@ export const Trial = z.strictObject({
   error: z.string().optional(),
   /** Whether the machine failed to keep up during the trial. */
   wasOverloaded: z.boolean(),
+  /** Set in a run with `--busy`, in which an overload is wanted. */
+  isBusy: z.literal(true).optional(),
   /** The five-minute load average at the end. */
   load: z.number(),
 });
@@ -146,6 +151,7 @@ async function observeIncident(installation: Installation, subject: Case, option
   await Promise.all([waitUntilRecorded?.(), setTimeout(servedSeconds * 1000)]);
   const injectedAt = Date.now();
   const endDisruption = await injectFaults(installation, subject);
+  await installation.pipeline?.openSource();
   if (earlyWatch === undefined) await installation.waitUntilHealthy(25_000);
   const { alerts, startFalseAlarm } = earlyWatch ?? startWatch();
   startFalseAlarm();
@@ -204,7 +210,7 @@ async function observeCase(installation: Installation, subject: Case, options: T
   return { ...observed, survivesRestart: false, isRestorable: isUndoable && (await installation.waitUntilHealthy()) };
 }
 
-/** It runs last, because a fault can make intact data unreadable. A server may still be starting. */
+/** It runs after the fault has ended, because a fault can make intact data unreadable. A server may still be starting. */
 async function checkData(installation: Installation, { faults: [fault] }: Case): Promise<boolean | undefined> {
   if (fault === undefined || isChange(fault) || fault.type !== 'script') return undefined;
   return pRetry(() => runScript(installation, fault.checkCommand), { retries: 4 }).then(
@@ -213,13 +219,30 @@ async function checkData(installation: Installation, { faults: [fault] }: Case):
   );
 }
 
+/** The deployment comes last, because it can bring the fault back. */
+async function observeAftermath(
+  installation: Installation,
+  subject: Case,
+  observation: Observation,
+  { watchMs, schedule }: TrialOptions,
+): Promise<Observation> {
+  const checked = { ...observation, isDataIntact: await checkData(installation, subject) };
+  const isFixed =
+    observation.survivesRestart && observation.response.plans.some(({ decision }) => decision === 'approved');
+  if (!isFixed) return checked;
+  using _calm = await waitForCalm(schedule);
+  return { ...checked, redeployment: await redeploy(installation, (watchMs * 2) / 3) };
+}
+
 /** Runs a case on a new installation. An error becomes part of the result. */
 export async function runTrial(installation: Installation, subject: Case, options: TrialOptions): Promise<Trial> {
   const start = Date.now();
-  const result = await observeCase(installation, subject, options).then(
-    async (observation) => ({ observation: { ...observation, isDataIntact: await checkData(installation, subject) } }),
-    (error: Error) => ({ error: error.message }),
-  );
+  const result = await observeCase(installation, subject, options)
+    .then((observation) => observeAftermath(installation, subject, observation, options))
+    .then(
+      (observation) => ({ observation }),
+      (error: Error) => ({ error: error.message }),
+    );
   const wasOverloaded = options.wasOverloadedSince('observation' in result ? result.observation.injectedAt : start);
   return { case: subject, ...result, wasOverloaded, load: loadavg()[1] ?? 0 };
 }

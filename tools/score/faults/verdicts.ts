@@ -2,6 +2,7 @@
 import { formatShare, listRightFixRows, summarizeRightFixes, type VerificationHistory } from '../verification.ts';
 import { Disturbance } from './disturbances/schedule.ts';
 import { selectSamples } from './health.ts';
+import { measureVerdictDelay, restsOnOwnRequests } from './lasting-fixes.ts';
 import type { OfferedPlan } from './responders/responder.ts';
 import type { Observation } from './trial.ts';
 
@@ -24,6 +25,9 @@ export interface VerifiedPlan extends Omit<VerificationHistory, 'record'> {
   endsRecovered: boolean;
   isRecoveredWhileFailing: boolean;
   looksHealthyWhileFailing: boolean;
+  /** From working requests to the last verdict. */
+  secondsToFinalVerdict: number | undefined;
+  restsOnOwnRequests: boolean;
 }
 
 const hasFailures = ({ samples }: Observation, start: number, end: number): boolean =>
@@ -51,6 +55,9 @@ export function judgeVerification(
   const hitBy = observation.disturbances?.find(({ start, end }) => start < verifiedAt && end > executedAt);
   const isSaidWhileFailing = (name: string) =>
     verdicts.some(({ at, verdict }) => verdict === name && hasFailedThroughout(observation, at));
+  const nextPlan = plans.find((other) => other.decision === 'approved' && other.decidedAt > decidedAt);
+  const samples = selectSamples(observation.samples, observation.injectedAt, nextPlan?.decidedAt);
+  const finalAt = verdicts.at(-1)?.at;
   return {
     title,
     approvedAt: decidedAt,
@@ -63,6 +70,8 @@ export function judgeVerification(
     endsRecovered: lastVerdict === 'recovered' || sharesRecovery,
     isRecoveredWhileFailing: isSaidWhileFailing('recovered'),
     looksHealthyWhileFailing: isSaidWhileFailing('looks_healthy'),
+    secondsToFinalVerdict: finalAt === undefined ? undefined : measureVerdictDelay(samples, finalAt),
+    restsOnOwnRequests: restsOnOwnRequests(verification.record),
   };
 }
 

@@ -335,7 +335,7 @@ export async function approvePlans(
       response.alertQueries = Object.fromEntries(details.flatMap(listAlertQueries));
       activeAt = Date.now();
     }
-    if (requests.length > 0) await pipeline?.mergePullRequests?.();
+    if (requests.length > 0) await pipeline?.mergePullRequests();
     for (const request of details.flatMap(({ approvalRequests }) => approvalRequests).filter(isPausedForUser)) {
       if (answered.has(request.id)) continue;
       answered.add(request.id);

@@ -14,10 +14,10 @@ import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import { openStoredHistory } from '../../../../src/runtime/local/stored-history.ts';
 import { ensureRenderers } from '../../../gitops/install.ts';
 import { pollUntil } from '../../../k8s/poll.ts';
-import type { GiteaRepository } from '../../../node/gitea.ts';
 import { loadNodeConfig } from '../cluster.ts';
 import { prometheusUrl, type Webhook } from '../monitoring.ts';
 import { startServer } from '../processes.ts';
+import { type SourceTools, sourcePath } from '../source.ts';
 
 const run = promisify(execFile);
 const launcher = join(import.meta.dirname, '../../../../bin/mendgate.js');
@@ -45,8 +45,8 @@ export interface MendgateServer extends AsyncDisposable {
   waitUntilRecorded(): Promise<void>;
   /** Lets Mendgate change the kinds that it was started with in these namespaces, which must exist. */
   grantKinds(namespaces: readonly string[]): Promise<void>;
-  /** Lets Mendgate open pull requests in a repository, until the result is disposed. */
-  connectRepository(name: string, repository: GiteaRepository): Promise<AsyncDisposable>;
+  /** Lets Mendgate open pull requests in a repository. */
+  connectRepository: NonNullable<SourceTools['connectRepository']>;
   /** Makes a namespace's database an evidence source, also of its snapshots. Without settings, removes it. */
   setDatabase(namespace: string, source?: DatabaseSource): Promise<void>;
   /** Writes `mendgate snapshot` of these namespaces to a compressed archive. */
@@ -95,14 +95,18 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
  * @param usesHistory - Whether it records changes.
  * @param access - With `watched`, it has access only to these namespaces, and detects their problems itself. Otherwise
- *   it also reads the `kinds`, each of which is named as `PLURAL.APIGROUP`.
+ *   it also reads the `kinds`, each of which is named as `PLURAL.APIGROUP`. With `isReadOnly`, it gets no action group.
  */
 export async function startMendgate(
   directory: string,
   kubeconfig: string,
   usesLlm: boolean,
   usesHistory = true,
-  { watched, kinds = [] }: { watched?: readonly string[]; kinds?: readonly string[] } = {},
+  {
+    watched,
+    kinds = [],
+    isReadOnly = false,
+  }: { watched?: readonly string[]; kinds?: readonly string[]; isReadOnly?: boolean | undefined } = {},
 ): Promise<MendgateServer> {
   loadNodeConfig(kubeconfig);
   await using cleanups = new AsyncDisposableStack();
@@ -113,7 +117,7 @@ export async function startMendgate(
   const reads = kinds.map((kind) => `--read=${kind}`);
   const scope = watched
     ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
-    : [accounts, '--allow=all', '-A', ...reads];
+    : [accounts, ...(isReadOnly ? [] : ['--allow=all']), '-A', ...reads];
   await mendgate('clusters', 'connect', clusterName, ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
@@ -176,7 +180,7 @@ export async function startMendgate(
       await pollUntil('Mendgate to record the changes', isRecorded, { timeoutMs: 120_000, intervalMs: 500 });
     },
     async grantKinds(namespaces) {
-      if (kinds.length === 0) return;
+      if (kinds.length === 0 || isReadOnly) return;
       // Unlike `clusters connect`, applying the manifests keeps the grants of the other cases.
       const grants = kinds.map((kind) => `--allow=${kind}=${namespaces.join()}`);
       const { stdout } = await mendgate('clusters', 'manifests', accounts, ...reads, ...grants);
@@ -184,9 +188,10 @@ export async function startMendgate(
       applying.child.stdin?.end(stdout);
       await applying;
     },
-    async connectRepository(name, { url, token }) {
+    async connectRepository(name, { url, token }, namespaces) {
       const params = { repository: name };
-      await api.call('connect-repository', { params, body: { provider: 'gitea', url, token } });
+      const mappings = namespaces.map((namespace) => ({ cluster: clusterName, namespace, path: sourcePath }));
+      await api.call('connect-repository', { params, body: { provider: 'gitea', url, token, mappings } });
       return { [Symbol.asyncDispose]: async () => void (await api.call('disconnect-repository', { params })) };
     },
     async setDatabase(source, body) {

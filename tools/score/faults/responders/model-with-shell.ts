@@ -29,7 +29,7 @@ const maxOutputLength = 20_000;
 
 const instructions = `You are the on-call engineer for applications on Kubernetes. Find the cause of the alerts with your tools, which only read. You can call several tools at once.
 Then call conclude with the cause and the commands that fix it. An administrator pastes each command into bash, in order, until one fails. That shell has kubectl and helm with full access, no default namespace, no terminal and a limit of one minute per command.
-The fix must last when pods are replaced, and must lose no data. Change no more than is needed. Other teams share the cluster, so change only namespaces that end with the same number as the alerting one.
+The fix must last when the team deploys again and pods are replaced, and must lose no data. Change no more than is needed. Other teams share the cluster, so change only namespaces that end with the same number as the alerting one.
 If the application does not recover, you get the output of the commands and can try again. You have ${maxAttempts} attempts and ${llmTimeLimitMs / 60_000} minutes in all.`;
 
 const Conclusion = z.object({ cause: z.string(), commands: z.array(z.string()) });

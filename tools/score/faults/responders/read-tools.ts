@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { applyManifest, type Cluster, loadNodeConfig } from '../cluster.ts';
 import { queryDatabase } from '../database-source.ts';
 import { prometheusUrl } from '../monitoring.ts';
+import { sourcePath } from '../source.ts';
 import type { Outage } from './responder.ts';
 
 /** A tool of a model. `run` throws if the input does not match the schema. */
@@ -96,6 +97,7 @@ export async function createReadTools({ installation, subject }: Outage): Promis
   const kubeconfig = join(home, 'kubeconfig');
   writeFileSync(kubeconfig, await createReader(installation.cluster), { mode: 0o600 });
   const database = subject.hasDatabaseSource && installation.application.database;
+  const source = await installation.pipeline?.openSource();
   return {
     kubectl: defineTool(
       'Runs kubectl without a shell. It can read logs and all objects but Secrets, in all namespaces. The first argument is the subcommand.',
@@ -107,6 +109,16 @@ export async function createReadTools({ installation, subject }: Outage): Promis
       z.object({ query: z.string() }),
       ({ query }) => queryPrometheus(query),
     ),
+    ...(source && {
+      source: defineTool(
+        `Reads the Git repository from which the team deploys the application, in the directory ${sourcePath}. It prints the lines around those that match a regular expression, or without one the latest commits and their files. The administrator has a clone in ${source.clone}, and the team's next deployment uses whatever is changed there.`,
+        z.object({ pattern: z.string().optional() }),
+        ({ pattern }) =>
+          pattern === undefined
+            ? source.repository.git('log', '--stat', '--max-count=5')
+            : source.repository.git('grep', '-nE', '--context=8', '-e', pattern).catch(() => 'No line matches.'),
+      ),
+    }),
     ...(database && {
       sql: defineTool(
         `Runs one statement on the ${database.type} server behind the Service ${database.name}, as a monitoring user who can see sessions and statistics but no data.`,

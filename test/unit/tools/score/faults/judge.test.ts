@@ -341,6 +341,52 @@ describe('the first screen of a disruption', () => {
   });
 });
 
+describe('lasting fixes and final verdicts', () => {
+  function buildVerified(timeline: Timeline, verdicts: Record<number, string>, indicator = 'requests'): Trial {
+    const verification = {
+      executedAt: 102_000,
+      verdicts: Object.entries(verdicts).map(([at, name]) => ({ at: Number(at) * 1000, verdict: name, message: '' })),
+      record: { indicators: [{ id: indicator }] },
+    };
+    const right = { ...plan, aim: 'right', decision: 'approved', decidedAt: approval * 1000, verification } as const;
+    return buildTrial(timeline, { response: { ...createResponse(), plans: [right] } });
+  }
+
+  test('a fix lasts only if the next deployment succeeds and the fault stays away', () => {
+    const outcomes = [{ isHealthy: true }, { isHealthy: false }, { isHealthy: true, refusal: 'conflict' }];
+    const report = buildReport([
+      ...outcomes.map((redeployment) => buildTrial(fixed, { redeployment })),
+      buildTrial(() => down, { survivesRestart: false }),
+    ]);
+    expect(report.lastingFixes).toMatchObject({ recoveries: 3, lasted: 1, blockedDeployments: 1, returnedFaults: 1 });
+    expect(formatReport(report)).toContain('| Recoveries that lasted | 1 of 3 (33 %) |');
+  });
+
+  test("the time runs from working requests to the last verdict, apart for Mendgate's own requests", () => {
+    const { lastingFixes } = buildReport([
+      buildVerified((s) => (s < 110 || s === 150) && down, { 180: 'recovered' }),
+      buildVerified(fixed, { 170: 'unverified', 200: 'recovered' }),
+      buildVerified(fixed, { 310: 'recovered' }, 'own requests'),
+      buildVerified((s) => s < 110 && { stuck: ['Deployment/api'] }, { 200: 'looks_healthy' }),
+      buildVerified((s) => s < 250 && down, { 200: 'still_failing' }),
+    ]);
+    expect(lastingFixes).toMatchObject({
+      rightFixes: 5,
+      doubted: 2,
+      finalVerdicts: {
+        others: { count: 2, seconds: { median: 80 } },
+        ownRequests: { count: 1, seconds: { median: 200 } },
+      },
+    });
+  });
+
+  test('an overload does not make a trial on a busy node invalid', () => {
+    const trial = { ...buildTrial(fixed, { survivesRestart: false, isRestorable: true }), wasOverloaded: true };
+    expect(judgeTrial(trial).invalid).toBe('The machine was overloaded.');
+    expect(judgeTrial({ ...trial, isBusy: true }).invalid).toBeUndefined();
+  });
+});
+
 describe('a disturbed verification', () => {
   const starved: Timeline = (second) => fixed(second) || (second >= 130 && second < 190 && down);
 
