@@ -18,11 +18,10 @@ import { KeyUnavailableError } from '../platform/store/signatures.ts';
 import { conclude } from '../policy/stage.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
-/** The branch for the workflow to take, with the approval timeout and earliest execution time. */
+/** The branch for the workflow to take, with the time to wait for a decision. */
 export type ApprovalStepOutput<V extends string> = {
   verdict: V;
   waitSeconds: number;
-  notBefore: string;
 };
 
 const id = 'evaluate-policy';
@@ -59,13 +58,12 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   assertOwnProposal(context.proposal.value, input);
   const { hasSuppliedInputs, dryRun, plan, edit, editQuestion } = context.proposal.value;
   // A mistyped value must not end the remediation.
-  if (hasSuppliedInputs && !edit && dryRun?.ok === false)
-    return { output: { verdict: 'ask_again', waitSeconds: 0, notBefore: now } };
-  if (editQuestion && dryRun?.ok) return { output: { verdict: 'find_edit', waitSeconds: 0, notBefore: now } };
+  if (hasSuppliedInputs && !edit && dryRun?.ok === false) return { output: { verdict: 'ask_again', waitSeconds: 0 } };
+  if (editQuestion && dryRun?.ok) return { output: { verdict: 'find_edit', waitSeconds: 0 } };
   const workflow = (await ports.settings.read(tenant, 'workflow')).value;
   const incident = { ...context.incident.value, tenant, id: input.incident };
   const isForged = await hasForgedBandOverride(ports.signer, incident);
-  const { policy, notBefore } = await decideProposal(
+  const { policy } = await decideProposal(
     ports,
     isForged ? { ...incident, bandOverride: undefined } : incident,
     context.proposal.value,
@@ -78,7 +76,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   if (plan.runbook?.isDryRun) {
     const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${decision.reason}`;
     return {
-      output: { verdict: 'refuse', waitSeconds: 0, notBefore: now },
+      output: { verdict: 'refuse', waitSeconds: 0 },
       writes: await buildRemediationUpdate(store, context, now, { outcome: 'withdrawn', reason }),
     };
   }
@@ -104,7 +102,6 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
     output: {
       verdict,
       waitSeconds: verdict === 'suggest' ? Math.min(waitSeconds, getWatchDelay(now, now)) : waitSeconds,
-      notBefore,
     },
     writes: [
       updateItem(schemas.proposal, context.proposal, {

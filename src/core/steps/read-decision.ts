@@ -13,7 +13,6 @@ import {
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
-import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -42,12 +41,7 @@ export const readDecision = defineStep({
     const proposal = initial.proposal.value;
     const id = deriveCurrentRequestId(proposal);
     const workflow = (await settings.read(tenant, 'workflow')).value;
-    const toOutput = (verdict: DecisionOutcome, waitSeconds = 1, runAt = now) => ({
-      verdict,
-      waitSeconds,
-      // biome-ignore lint/complexity/useMathMinMax: instants are strings.
-      notBefore: getEarliestRunTime(workflow.windows, runAt > now ? runAt : now),
-    });
+    const toOutput = (verdict: DecisionOutcome, waitSeconds = 1) => ({ verdict, waitSeconds });
     const hasUserSteps = getRequestedSteps(proposal) !== undefined;
     const getDelay = (deadlines: Parameters<typeof getWaitSeconds>[0]) =>
       Math.min(
@@ -78,7 +72,7 @@ export const readDecision = defineStep({
           ...(await buildFollowUps(store, request, { title: proposal.plan.title, now })),
         };
       const { verdict, ...changes } = await settle(store, context, request, now);
-      return { output: toOutput(verdict, 1, toBallot(request.value).schedule?.runAt), ...changes };
+      return { output: toOutput(verdict), ...changes };
     });
   },
 });

@@ -3,6 +3,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { IncidentSnapshot, type MeasuredFix } from '../../contracts/incidents/snapshot.ts';
 import type { Assessment } from '../../contracts/remediation/verification.ts';
 import { assess } from '../../core/execution/verification/assess.ts';
+import { assessRelapse } from '../../core/execution/verification/relapse.ts';
 import { parseUntrustedJson, toValidationError } from '../../core/platform/common/parse-json.ts';
 import { translateExport } from './earlier-exports.ts';
 
@@ -15,8 +16,11 @@ export interface ReplayedVerdict {
   replayed: Assessment;
 }
 
-/** Judges the measurements of an exported fix again. */
-export const replayVerdict = (recorded: MeasuredFix): ReplayedVerdict => ({ recorded, replayed: assess(recorded) });
+/** Judges the measurements of an exported fix again. Those that go on after a verdict may show a relapse. */
+export const replayVerdict = (recorded: MeasuredFix): ReplayedVerdict => ({
+  recorded,
+  replayed: (recorded.watchedFrom === undefined ? undefined : assessRelapse(recorded)) ?? assess(recorded),
+});
 
 /**
  * Reads an exported incident. The file is untrusted.

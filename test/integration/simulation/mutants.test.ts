@@ -118,13 +118,10 @@ const mutants: Mutant[] = [
   },
   {
     name: 'a scheduled plan starts at once',
-    file: 'src/core/steps/read-decision.ts',
-    from: 'request.value.schedule?.runAt',
-    to: 'isOn ? now : $&',
-    also: [
-      { file: 'src/core/steps/revalidate-preconditions.ts', from: 'now < schedule.runAt', to: '!isOn && $&' },
-      { file: 'src/core/execution/authorization.ts', from: 'now < notBefore', to: '!isOn && $&' },
-    ],
+    file: 'src/core/steps/revalidate-preconditions.ts',
+    from: 'now < schedule.runAt',
+    to: '!isOn && $&',
+    also: [{ file: 'src/core/execution/authorization.ts', from: 'now < notBefore', to: '!isOn && $&' }],
     seed: 2,
     simulation: { ...successfulFix, decision: 'team' },
   },

@@ -5,7 +5,16 @@ import { type Course, extendToSlots, isFailing, listCourses, selectSlots, wasBad
 import { describeProblems } from './messages.ts';
 import { type Count, getChanceOfRise } from './significance.ts';
 import { minFailures, slotSeconds } from './slots.ts';
-import { getMeanValue, isBad, listRuns, selectSince, sumFailures, sumSeconds, sumTotals } from './timeline.ts';
+import {
+  getMeanValue,
+  isBad,
+  listRuns,
+  selectLastRun,
+  selectSince,
+  sumFailures,
+  sumSeconds,
+  sumTotals,
+} from './timeline.ts';
 
 /** A failure is checked again after this time. With the usual interval, that confirms it within two slots. */
 export const confirmationSeconds = 10;
@@ -29,7 +38,7 @@ export function assessRelapse(evidence: RecoveryEvidence, wasReleased = false): 
   );
   const isBack = (course: Course) =>
     course.indicator.kind === 'cause'
-      ? course.now === 'bad'
+      ? isFindingBack(course)
       : !wasReleased && (hasFailedForLong(course) || repeatsFault(course, affected, evidence));
   const relapsed = affected.filter(isBack).map(endAtLastFailure);
   if (relapsed.length === 0) return undefined;
@@ -40,9 +49,15 @@ export function assessRelapse(evidence: RecoveryEvidence, wasReleased = false): 
 /** Whether a failure has just begun, so that the next check may confirm a relapse. */
 export const maySoonRelapse = (evidence: RecoveryEvidence): boolean =>
   listCourses(evidence).some(
-    ({ indicator, spell }) =>
-      indicator.relation === 'affected' && spell.length > 0 && sumSeconds(spell) < 2 * slotSeconds,
+    (course) =>
+      course.indicator.relation === 'affected' && course.now === 'bad' && getFailingSeconds(course) < 2 * slotSeconds,
   );
+
+const getFailingSeconds = ({ after }: Course): number => sumSeconds(selectLastRun(after, 'bad'));
+
+/** A plan without a finding of its own, such as a revert, takes any problem of a pod for one, which may pass. */
+const isFindingBack = (course: Course): boolean =>
+  course.now === 'bad' && (wasBad(course) || getFailingSeconds(course) >= confirmationSeconds);
 
 const hasFailedForLong = (course: Course): boolean => course.spell.length > 0 && isFailing({ ...course, relapses: 0 });
 

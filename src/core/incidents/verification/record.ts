@@ -186,8 +186,10 @@ async function buildReturn(
   const index = { writes: [buildFollowUpRow('index', incident.value, now)] };
   if (closedAs === 'manual' || closedAs === 'false_positive' || mergedInto !== undefined) return combine(index);
   const changed = withChanges(incident, { recurredAt: now });
+  // Plans that are under way were made without the relapse, so their end must not end the incident.
+  const dirty = incident.value.dirty || incident.value.remediations.length > 0;
   if (['open', 'waiting', 'running'].includes(status))
-    return combine(index, { writes: [updateItem(schemas.incident, incident, changed.value)] });
+    return combine(index, { writes: [updateItem(schemas.incident, incident, { ...changed.value, dirty })] });
   const { title } = measured.plan;
   const reason =
     verification.reason === 'reintroduced'
