@@ -31,6 +31,7 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   tool_called: 'MCP tool called by the LLM',
   reasoning_applied: 'Knowledge and LLM results recorded',
   remediations_started: 'Remediation started',
+  remediation_resumed: 'Remediation resumed',
   proposals_submitted: 'Plans submitted',
   approval_reminded: 'Approvers reminded',
   approval_expired: 'Approval request expired',

@@ -4,6 +4,7 @@ import pRetry from 'p-retry';
 import type { User } from '../../../src/contracts/auth/user.ts';
 import type { Instant } from '../../../src/contracts/common/time.ts';
 import { type AuditEntry, tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
+import { getExecutionName } from '../../../src/contracts/remediation/remediation.ts';
 import { interruptStartedPlans, recordRestore } from '../../../src/core/incidents/restore.ts';
 import { buildDeferral } from '../../../src/core/incidents/retention/expire.ts';
 import { nameUser, resolveConfirmedUsers, restoreActorId } from '../../../src/core/platform/access/restored-access.ts';
@@ -277,5 +278,5 @@ async function stopExecutions(
   for (const { value } of parseList(schemas.incident, selectType(items, schemas.incident)))
     await stopExecution('investigation', value.investigation?.execution ?? incident);
   for (const { value } of parseList(schemas.remediation, selectType(items, schemas.remediation)))
-    await stopExecution('remediation', value.id);
+    await stopExecution('remediation', getExecutionName(value));
 }

@@ -21,6 +21,7 @@ export const EventName = z.enum([
   'reasoning_applied',
   'remediation_opened',
   'remediations_started',
+  'remediation_resumed',
   'plan_created',
   'dry_run_completed',
   'policy_evaluated',

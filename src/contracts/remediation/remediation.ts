@@ -118,12 +118,15 @@ export const Remediation = z.strictObject({
   quietSince: Instant.optional(),
   /** The incident's `alertRevision` at the last verdict of a verification. That verdict covers no later alert. */
   verifiedRevision: z.int().optional(),
-  /** The workflow execution that has taken over. The first one is named after the remediation. */
-  execution: z.string().optional(),
+  /** The workflow execution that has taken over from the first, and how many before it were lost. */
+  execution: z.strictObject({ name: z.string(), queuedAt: Instant, losses: z.int().min(0) }).optional(),
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;
 nameSchema({ Remediation }, 'The progress of fixing one finding.');
+
+/** Returns the name of a remediation's current workflow execution. */
+export const getExecutionName = ({ id, execution }: Remediation): string => execution?.name ?? id;
 
 /** Another fix, which an approver can select instead of the proposed one. */
 export const Alternative = z.strictObject({

@@ -72,6 +72,7 @@ export type CorrelationKey = z.infer<typeof CorrelationKey>;
  * - `announce`: all emails about a change to the incident are sent.
  * - `reconcile`: the incident's status matches its alerts.
  * - `restart`: the incident, whose workflows a migration has stopped, is investigated again or escalated.
+ * - `resume`: the remediation, whose workflow a migration has stopped, has a new one or a `restart` row.
  * - `copy`: the entry is in the audit trail.
  * - `index`: the ended incident is queued for the knowledge base.
  * - `question`: the next work on a follow-up question is queued.
@@ -119,6 +120,14 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     at: Instant,
     executions: z.array(z.strictObject({ machine: z.enum(['investigation', 'remediation']), name: z.string() })),
     needsUser: z.boolean(),
+  }),
+  z.strictObject({
+    kind: z.literal('resume'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    remediation: z.string(),
   }),
   z.strictObject({
     kind: z.literal('announce'),

@@ -1,5 +1,6 @@
-import { addSeconds } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getExecutionName } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
@@ -11,6 +12,7 @@ import { loadItem, loadItems } from '../platform/store/read.ts';
 import { anyRequest, parseItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 import { trackTemporaryChanges } from '../temporary-changes/track.ts';
+import { buildResumptionIfLost, isStarting } from './resume.ts';
 import { buildEnding, combine, fromStep, loadRemediations } from './transitions.ts';
 
 type EscalationPorts = Pick<Ports, 'store'> & { workflows: Pick<Workflows, 'status'> };
@@ -57,24 +59,27 @@ export async function escalateAbandonedIncidents(
 async function isAbandoned(
   { store, workflows }: EscalationPorts,
   { tenant, id: incident, investigation, status, review }: Incident,
+  now: Instant,
 ): Promise<boolean> {
   // No workflow runs during a triage review.
   if (status === 'waiting' && review !== undefined) return false;
   const pk = incidentPartition(tenant, incident);
-  // Only a `start` row creates an execution. A callback needs one that is already running.
+  // These rows lead to an execution. A callback needs one that is already running.
   const rows = await loadItems(store, schemas.outbox, pk, prefixes.outbox);
-  if (rows.some(({ value }) => value.kind === 'start')) return false;
+  if (rows.some(({ value }) => ['start', 'resume', 'restart'].includes(value.kind))) return false;
   if ((await workflows.status('investigation', investigation?.execution ?? incident)) === 'running') return false;
-  for (const { value } of await loadItems(store, schemas.remediation, pk, prefixes.remediation))
-    if (value.status !== 'ended' && (await workflows.status('remediation', value.execution ?? value.id)) === 'running')
-      return false;
+  for (const { value } of await loadItems(store, schemas.remediation, pk, prefixes.remediation)) {
+    if (value.status === 'ended') continue;
+    if (await isStarting(store, value, now)) return false;
+    if ((await workflows.status('remediation', getExecutionName(value))) === 'running') return false;
+  }
   return true;
 }
 
 /**
  * Escalates an incident that has no running workflow and withdraws its approval requests.
  *
- * @returns False if a workflow is still running or the incident has already ended.
+ * @returns False if a workflow is still running or could be resumed, or if the incident has already ended.
  */
 export async function escalateIfAbandoned(
   ports: EscalationPorts,
@@ -86,10 +91,13 @@ export async function escalateIfAbandoned(
     const storedIncident = await loadItem(store, schemas.incident, keys.incident(tenant, incident));
     const active = await loadItem(store, schemas.active, keys.active(tenant, incident));
     if (active === undefined || storedIncident === undefined) return { output: false };
-    if (!(await isAbandoned(ports, storedIncident.value))) return { output: false };
+    if (!(await isAbandoned(ports, storedIncident.value, now))) return { output: false };
     const unfinished = (await loadRemediations(store, storedIncident.value)).filter(
       ({ value }) => value.status !== 'ended',
     );
+    const origin = fromStep(by, now);
+    const resumptions = await Promise.all(unfinished.map((stored) => buildResumptionIfLost(ports, stored, origin)));
+    if (resumptions.some(Boolean)) return { output: false, ...combine(...resumptions.map((item) => item ?? {})) };
     const writes = [
       ...unfinished.map((stored) =>
         updateItem(schemas.remediation, stored, {
@@ -102,7 +110,7 @@ export async function escalateIfAbandoned(
       ),
       ...(await withdrawApprovalRequests(store, { tenant, incident, now })),
     ];
-    const ending = await buildEnding(store, storedIncident, { status: 'escalated', reason }, fromStep(by, now));
+    const ending = await buildEnding(store, storedIncident, { status: 'escalated', reason }, origin);
     return { output: true, ...combine({ writes }, ending) };
   });
   if (isEscalated) await trackTemporaryChanges(store, options, fromStep(by, now));

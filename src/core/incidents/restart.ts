@@ -1,10 +1,10 @@
-// Picks up an incident whose workflows cannot continue after an upgrade. The migration has stopped them.
+// Picks up the work of the workflows that a migration has stopped.
 
 import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { getExecutionName, type Remediation } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
@@ -14,7 +14,8 @@ import type { Item, Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, parseList, requireItem } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { createItem, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { buildResumption, isStarting } from './resume.ts';
 import {
   buildEnding,
   buildEntry,
@@ -43,7 +44,7 @@ export function buildRestartRow(incident: Incident, open: readonly Remediation[]
     at,
     executions: [
       { machine: 'investigation', name: investigation?.execution ?? id },
-      ...open.map((item) => ({ machine: 'remediation' as const, name: item.execution ?? item.id })),
+      ...open.map((item) => ({ machine: 'remediation' as const, name: getExecutionName(item) })),
     ],
     // An investigation would not repeat what a user has asked for, or keep the band that they selected.
     needsUser: bandOverride !== undefined || open.some(({ source }) => !['finding', 'runbook'].includes(source.type)),
@@ -55,7 +56,35 @@ export const listStoppedExecutions = (written: readonly Item[]): RestartRow['exe
   parseList(
     schemas.outbox,
     written.filter(({ type }) => type === schemas.outbox.type),
-  ).flatMap(({ value }) => (value.kind === 'restart' ? value.executions : []));
+  ).flatMap(({ value }) => {
+    if (value.kind === 'resume') return [{ machine: 'remediation', name: value.remediation }];
+    return value.kind === 'restart' ? value.executions : [];
+  });
+
+/** Continues a remediation in the workflow of this release. If it cannot, its incident is restarted. */
+export async function resumeAfterUpgrade(
+  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  { tenant, incident, id, remediation }: Extract<OutboxRow, { kind: 'resume' }>,
+): Promise<void> {
+  await commit(store, { tenant, incident }, async () => {
+    const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
+    if (row === undefined) return { output: null };
+    const done = { writes: [deleteItem(row)] };
+    const origin = fromStep('deliver-outbox', clock.now());
+    const restartKey = keys.outbox(tenant, incident, restartId);
+    const stored = await loadItem(store, schemas.remediation, keys.remediation(tenant, incident, remediation));
+    if (stored === undefined || (await store.get(restartKey)) || (await isStarting(store, stored.value, origin.at)))
+      return { output: null, ...done };
+    const resumption = await buildResumption(store, stored, 'upgrade', origin);
+    if (resumption || stored.value.status === 'ended') return { output: null, ...combine(done, resumption ?? {}) };
+    const restart = buildRestartRow(
+      (await requireIncident(store, { tenant, incident })).value,
+      [stored.value],
+      origin.at,
+    );
+    return { output: null, ...combine(done, { writes: [createItem(schemas.outbox, restartKey, restart)] }) };
+  });
+}
 
 /**
  * Ends an incident's open plans, and investigates it again. It is escalated instead if it has no alerts, or if a plan had

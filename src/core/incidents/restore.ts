@@ -1,4 +1,5 @@
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { getExecutionName } from '../../contracts/remediation/remediation.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -45,7 +46,7 @@ export async function interruptStartedPlans(
     const { id, outcome } = stored.value;
     if (outcome === 'pending')
       await store.write([updateItem(schemas.remediation, stored, { ...stored.value, reason })]);
-    await close({ tenant, incident, remediation: id, execution: id, now: at, state: {} });
+    await close({ tenant, incident, remediation: id, execution: getExecutionName(stored.value), now: at, state: {} });
   }
   return started.length > 0;
 }

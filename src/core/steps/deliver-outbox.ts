@@ -6,7 +6,9 @@ import { saveSuggestion } from '../drafting/jobs.ts';
 import { indexIncident } from '../incidents/past-incidents.ts';
 import { advanceQuestion } from '../incidents/questions/ask.ts';
 import { reconcileIncident } from '../incidents/reconcile.ts';
-import { restartIncident } from '../incidents/restart.ts';
+import { restartIncident, resumeAfterUpgrade } from '../incidents/restart.ts';
+import { resumeIfLost } from '../incidents/resume.ts';
+import { fromStep } from '../incidents/transitions.ts';
 import { auditToolCall } from '../llm/tool-call-audit.ts';
 import { deliverAnnouncement } from '../notifications/announcements.ts';
 import { queueForChannels } from '../notifications/channels/routing.ts';
@@ -30,6 +32,7 @@ const handlers: { [K in Kind]: Handler<K> } = {
   announce: sendAnnouncement,
   reconcile: (ports, row) => reconcileIncident(ports, row.value),
   restart: (ports, row) => restartIncident(ports, row.value).then(() => 'restarted'),
+  resume: (ports, row) => resumeAfterUpgrade(ports, row.value).then(() => 'resumed'),
   copy: copyToAuditTrail,
   index: (ports, row) => indexIncident(ports, row.value).then(() => 'indexed'),
   summarize: queueSummary,
@@ -74,7 +77,7 @@ async function startWorkflow({ store, workflows, knowledgeJobs }: Ports, row: Ro
 const maxTokenReads = 3;
 
 /** The row remains until the workflow has read the decision. */
-async function wakeWorkflow({ store, workflows, encryptor }: Ports, row: Row<'callback'>) {
+async function wakeWorkflow({ store, workflows, encryptor, clock }: Ports, row: Row<'callback'>) {
   const { tenant, incident, approvalRequest: id } = row.value;
   let generation = 0;
   for (let attempt = 0; attempt < maxTokenReads; attempt++) {
@@ -83,7 +86,11 @@ async function wakeWorkflow({ store, workflows, encryptor }: Ports, row: Row<'ca
       await store.write([deleteItem(row)]);
       return 'acknowledged';
     }
-    if (request.generation === generation) break;
+    if (request.generation === generation) {
+      const ref = { tenant, incident, remediation: request.remediation };
+      const isResumed = await resumeIfLost({ store, workflows }, ref, fromStep('deliver-outbox', clock.now()));
+      return isResumed ? 'resumed' : 'waiting';
+    }
     generation = request.generation;
     const token = await encryptor.decrypt(request.encryptedToken, `approval:${request.id}`);
     // The workflow ignores the callback payload and reads the decision from the store.

@@ -16,11 +16,11 @@ import {
 } from '../execution/verification/schedule.ts';
 import { LlmHandover } from '../incidents/llm-state.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { buildHandover } from '../incidents/resume.ts';
 import { isExecuting } from '../incidents/status.ts';
 import { findFiringAlert, loadRemediations } from '../incidents/transitions.ts';
 import { type Check, runCheck } from '../incidents/verification/check.ts';
 import { buildCheckRecord } from '../incidents/verification/record.ts';
-import { buildResumption } from '../incidents/verification/resume.ts';
 import {
   isUnreported,
   loadVerifiedRemediation,
@@ -66,7 +66,8 @@ export const verifyRecovery = defineStep({
     if (output.verdict !== 'continue' || rounds < maxRoundsPerExecution) return { ...output, rounds };
     return commit(store, { tenant, incident, receipt: `resumption#${input.execution}` }, async () => {
       const { remediation } = await loadRemediationContext(store, input);
-      return { output: toOutput('done'), writes: buildResumption(remediation, now, llm && { llm }) };
+      const writes = buildHandover(remediation, { entry: 'verification', at: now, hasLlm: llm !== undefined });
+      return { output: toOutput('done'), writes };
     });
   },
 });

@@ -61,7 +61,7 @@ describe.skipIf(dynoxideSkipReason).each(releasedFormats)('the table of format %
     // The emails of an open request are sent again.
     expect(lost).toEqual(format === 4 ? ['NOTIFICATION'] : []);
     expect(count(items, 'MIGRATION')).toBe(0);
-    expect(stopped.includes('remediation')).toBe(format === 4);
+    expect(stopped.includes('remediation')).toBe(format !== dataFormat);
     await migrate({ attempt: 'second' });
     expect(await readContent()).toEqual(items);
   });
@@ -137,9 +137,10 @@ describe.skipIf(dynoxideSkipReason)('the migration of a table', () => {
   });
 });
 
-// The migration from format 4 restarts the incidents that are in any other state than waiting for an approval.
+// The migration from format 4 replaces the executions of both workflows, and that from format 6 those of remediations.
 test.each(releasedFormats.filter((format) => format > 4))('the workflows of format %i can continue', (format) => {
   const current = Object.values(loadStateMachines());
-  for (const [index, { States }] of unpackRelease(format).machines.entries())
+  const continued = unpackRelease(format).machines.slice(0, format === 6 ? 1 : undefined);
+  for (const [index, { States }] of continued.entries())
     expect(Object.keys(States).filter((state) => !current[index]?.states.has(state))).toEqual([]);
 });

@@ -6,8 +6,8 @@ import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { schemas, updateItem } from '../../platform/store/schemas.ts';
 import { buildFollowUpRow } from '../past-incidents.ts';
+import { buildHandover } from '../resume.ts';
 import { loadRemediations, type Origin } from '../transitions.ts';
-import { buildResumption } from './resume.ts';
 
 /**
  * Builds the writes that take back the verdicts with which an incident had recovered, because a user reopens it. The
@@ -29,7 +29,7 @@ export async function overturnRecovery(store: Store, incident: Incident, { at }:
     const value: Remediation = { ...stored.value, outcome: 'unverified', reason: overturned.message };
     writes.push(
       updateItem(schemas.verification, verification, { ...overturned, phase: 'ended' }),
-      ...buildResumption({ ...stored, value }, at),
+      ...buildHandover({ ...stored, value }, { entry: 'verification', at }),
     );
   }
   return writes;

@@ -3,6 +3,7 @@ import { migrateFlapping } from './flapping.ts';
 import { migratePolicy } from './policy.ts';
 import { migrateUserSteps } from './user-steps.ts';
 import { migrateVerifications } from './verification.ts';
+import { migrateWorkflows } from './workflows.ts';
 
 /** From format 6 to 7, with one migration for each feature. Each one sees the results of those before it. */
 export const fromFormat6: readonly Migration[] = [
@@ -10,4 +11,5 @@ export const fromFormat6: readonly Migration[] = [
   migrateUserSteps,
   migrateVerifications,
   migrateFlapping,
+  migrateWorkflows,
 ];

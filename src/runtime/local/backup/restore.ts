@@ -168,7 +168,7 @@ async function preventRepeats(database: Database, backupAt: Instant): Promise<Re
     for await (const item of iterateIndex(store, { list: indexes.active(tenant), limit: 100 })) {
       const { incident } = parseItem(schemas.active, item).value;
       const wasStarted = await interruptStartedPlans(store, restore, incident, (input) => {
-        abortExecution(database, `remediation:${input.remediation}`, now);
+        abortExecution(database, `remediation:${input.execution}`, now);
         return closeRemediation.run({ store, settings }, input);
       });
       if (wasStarted) interrupted.push({ tenant, incident });
