@@ -99,7 +99,7 @@ export async function listUnrelated(round: Round): Promise<Resource[]> {
       .flatMap(({ target }) => findView(cluster, target) ?? [])
       .flatMap(withCallers);
     return listServingWorkloads(cluster, namespace)
-      .flatMap(({ view }) => (view && hasReadyPods(view) ? toTarget(view) : []))
+      .flatMap(({ view }) => (view && hasReadyPods(view) && view.problems.length === 0 ? toTarget(view) : []))
       .filter((workload) => !related.some((item) => isSameObject(item, workload)));
   });
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { toMillis } from '../../../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { countSeconds, createRequestCounter } from '../../../../support/builders/request-counter.ts';
-import { toMillis } from '../../../../../src/contracts/common/time.ts';
 import { at, pod, ranAt, runToVerdict, type Shop, shop, startFix, toMoment } from './fixtures.ts';
 
 const fixSecond = toMillis(ranAt) / 1000;

@@ -321,21 +321,28 @@ describe('another workload in the namespace', () => {
       message: 'Not verified: Deployment/web is degraded: 0 ready pods, down from 2.',
     });
   });
-  test.each([
-    ['is unrelated', 'http://example.com', /^Not verified: .* Service cart has 0 .*search is degraded/],
-    ['calls it', 'http://cart:80', /^Still failing: /],
-  ])('fails together with the target, and %s', async (_, url, message) => {
+  function search(fields: Parameters<typeof pod>[1], url = 'http://example.com'): KubeObject[] {
     const metadata = { name: 'search', namespace: 'shop', uid: 'u-search' };
     const labels = { app: 'search' };
     const containers = [{ name: 'app', env: [{ name: 'BACKEND_URL', value: url }] }];
     const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } };
     const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'search', uid: 'u-search', controller: true };
-    const search = (ready: boolean): KubeObject[] => [
+    return [
       { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec },
-      pod('search-0', { owner, labels, ready, created: -600 }),
+      pod('search-0', { owner, labels, created: -600, ...fields }),
     ];
-    const failing = shop({ extra: search(false), ready: 0 });
-    expect((await runChecks(stayingAt(failing, 10, 610), { before: { extra: search(true) } })).message).toMatch(
+  }
+  test('was only between two crashes before the fix', async () => {
+    const before = { extra: search({ restarts: 9, terminatedAt: -20 }) };
+    const now = shop({ extra: search({ ready: false }) });
+    expect((await runChecks(stayingAt(now, 10, 70), { before })).verdict).toBe('looks_healthy');
+  });
+  test.each([
+    ['is unrelated', 'http://example.com', /^Not verified: .* Service cart has 0 .*search is degraded/],
+    ['calls it', 'http://cart:80', /^Still failing: /],
+  ])('fails together with the target, and %s', async (_, url, message) => {
+    const failing = shop({ extra: search({ ready: false }, url), ready: 0 });
+    expect((await runChecks(stayingAt(failing, 10, 610), { before: { extra: search({}, url) } })).message).toMatch(
       message,
     );
   });
@@ -649,6 +656,18 @@ describe('pods that fail after the fix', () => {
     const result = await runToVerdict(crashedAt, { before: state, plan: { isRestore: true } });
     expect(result).toMatchObject(expected);
     expect(result.seconds).toBeLessThanOrEqual(100);
+  });
+
+  test.each([
+    ['once', (second: number) => second === 60, 'looks_healthy'],
+    ['again and again', (second: number) => second > 0 && second % 5 === 0, 'still_failing'],
+  ])('the verdict if they take two minutes to become ready, and log an error %s', async (_, logsAt, verdict) => {
+    const log = (second: number) => (logsAt(second) && second < 120 ? ['ERROR cannot load the catalog'] : []);
+    const pods = ['cart-new-a'].map((name) => pod(name, { gate: true }));
+    const slow = { replicas: 1, pods, ready: 0, log };
+    const getState = (seconds: number) => (seconds < 120 ? slow : { replicas: 1 });
+    const result = await runToVerdict(getState, { before: { ...before, replicas: 1 } });
+    expect(result.verdict, result.message).toBe(verdict);
   });
 
   const starting = { pods: [pod('a', { gate: true }), pod('b', { gate: true })] };

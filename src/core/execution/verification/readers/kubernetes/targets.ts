@@ -18,6 +18,7 @@ import { isLongRunning } from '../../../../evidence/cluster/workloads/kinds.ts';
 import { isOperatedBy, listOperatedWorkloads } from '../../../../evidence/cluster/workloads/operated-workloads.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
+import { listServingWorkloads } from '../../../../evidence/metrics/serving-workloads.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import { formatName, isSameObject } from '../../../executors/kubernetes/client.ts';
@@ -109,7 +110,12 @@ export async function capturePlanBaseline(round: Round): Promise<Json> {
     const neighbors = health?.is === 'found' ? health.health.neighbors : {};
     // The check of a custom resource covers its workloads.
     const operated = objects.flatMap((object) => listOperatedWorkloads(cluster, object, getPlanNamespace(plan)));
+    // A workload that keeps crashing loses its pods whatever the plan does.
+    const crashing = (health ? listServingWorkloads(cluster, plan.target.namespace) : []).flatMap(({ view }) =>
+      view?.problems.some(({ symptom }) => symptom === 'crash') ? view : [],
+    );
     for (const { kind, name } of [
+      ...crashing,
       ...listRemovedPods(plan),
       ...objects,
       ...operated.map(toTarget),

@@ -14,6 +14,7 @@ import { getWorkloadView } from '../../../../evidence/cluster/workloads/workload
 import { listNewPatterns } from '../../../../evidence/logs/workload-patterns.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
+import { minFailures } from '../../slots.ts';
 import type { TargetState } from '../target-state.ts';
 import { adjustForAutoscaling, type Baseline, countHealthyPods, sumCounts } from './baseline.ts';
 import { getNamespaceHealth } from './namespace-health.ts';
@@ -88,7 +89,10 @@ function findLastFailure(
   const { at } = clusterState;
   const logsErrors = () => {
     const found = getWorkloadView(clusterState, object);
-    return found.is === 'found' && listNewPatterns(clusterState, found.view).length > 0;
+    if (found.is !== 'found') return false;
+    // An application that is only slow to start can log an error on its way. One that is stuck repeats it.
+    const minCount = minFailures * Math.max(1, found.view.unready.length);
+    return listNewPatterns(clusterState, found.view).some(({ count }) => count >= minCount);
   };
   const times = pods.flatMap((pod) => {
     const isNew = isSince(pod.metadata.creationTimestamp, startedAt);
