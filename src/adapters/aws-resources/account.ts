@@ -99,6 +99,7 @@ export async function openAccount(
       const id = findResourceType(kind)?.getPhysicalId?.(state) ?? name;
       return call('cloudformation:DescribeStackResources', (await import('./stacks.ts')).findStack(config, kind, id));
     },
+    readTags: async (ref, { state }) => call('tags', (await import('./tags.ts')).readTags(config, ref, state)),
     listStackUpdates: async (stack, since) =>
       call('cloudformation:DescribeStackEvents', (await import('./stacks.ts')).listStackUpdates(config, stack, since)),
     lookUp: (ref, reference) => call(reference.name, lookUp(session, ref, reference)),

@@ -15,7 +15,13 @@ import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../cor
 import { listReadableResources } from './access-review.ts';
 import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
-import { createTypeFinder, findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
+import {
+  createTypeFinder,
+  findResourceTypes,
+  listCustomResources,
+  listResourceTypes,
+  readCapabilities,
+} from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
 import { type Collection, listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
@@ -89,6 +95,7 @@ export function createKubernetesCluster(
     listResourceTypes: (onUnreadable) => listResourceTypes(transport, caller, onUnreadable),
     listReadableResources: (namespace) => listReadableResources(transport, caller, namespace),
     findResourceTypes: (names) => findResourceTypes(transport, caller, names),
+    readCapabilities: () => readCapabilities(transport, caller),
     get,
     logs: (request) => readLogs(transport, caller, request),
 

@@ -1,6 +1,7 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Capabilities } from '../../contracts/gitops/rendering.ts';
 import { formatGrantName, matchesGrantName } from '../../contracts/deployment/clusters.ts';
 import { getKindGroup, getShortKind, isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -164,6 +165,24 @@ export const listResourceTypes = (
     if (error instanceof MendgateError) onUnreadable?.(group, error);
     return skipGroup(group, error);
   });
+
+/** Reads the server's version, and every served version of each group and kind. */
+export async function readCapabilities(transport: Transport, caller: CallerInfo): Promise<Capabilities> {
+  const { gitVersion } = await discover(transport, caller, '/version', z.object({ gitVersion: z.string().max(100) }));
+  const { groups } = await discover(transport, caller, '/apis', GroupList);
+  const served = [coreGroup, ...groups.slice(0, maxGroups)].flatMap(({ name: group, preferredVersion, versions }) =>
+    (versions.length > 0 ? versions.slice(0, maxVersions) : [preferredVersion]).map(({ version }) => ({
+      group,
+      version,
+    })),
+  );
+  const list = async ({ group, version }: (typeof served)[number]) => {
+    const api = group ? `${group}/${version}` : version;
+    const types = await listGroupTypes(transport, caller, group, version).catch((error) => skipGroup(group, error));
+    return [api, ...types.map(({ kind }) => `${api}/${kind}`)];
+  };
+  return { kubeVersion: gitVersion, apiVersions: (await pMap(served, list, { concurrency: 2 * concurrency })).flat() };
+}
 
 async function listGroupTypes(
   transport: Transport,

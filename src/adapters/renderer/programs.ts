@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isContainedPath, type RenderCommand, RenderProgram } from '../../contracts/gitops/rendering.ts';
+import { formatHelmParameter } from '../../contracts/remediation/helm.ts';
 import type { RenderJob } from '../../core/platform/ports/git.ts';
 
 const run = promisify(execFile);
@@ -83,9 +84,9 @@ function listArguments(command: RenderCommand): string[] {
     '--include-crds',
     ...(command.isUpgrade ? ['--is-upgrade'] : []),
     ...command.valueFiles.map((file) => `--values=${file}`),
-    ...command.parameters.map(
-      ({ name, value, forceString }) => `--set${forceString ? '-string' : ''}=${name}=${value}`,
-    ),
+    ...command.parameters.map(formatHelmParameter),
+    ...(command.capabilities ? [`--kube-version=${command.capabilities.kubeVersion}`] : []),
+    ...(command.capabilities?.apiVersions ?? []).map((name) => `--api-versions=${name}`),
     '--',
     command.release,
     './chart',

@@ -79,7 +79,9 @@ export const ReversedChange = z.strictObject({
   isRevert: z.literal(true).optional(),
   /** A clause for each part of the release that the plan leaves in place. */
   omitted: z.array(z.string()).optional(),
-  /** The command that undoes the release at its source, so that the next deployment does not repeat it. */
+  /** Set if the plan undoes all of a release, and the history has no later one by the same tool. */
+  isLatestRelease: z.literal(true).optional(),
+  /** The command that undoes the release in Git, so that the next deployment does not repeat it. */
   command: z.string().optional(),
   /** The commit that Argo CD or Flux applied, if the plan undoes the whole release. */
   commit: z.string().optional(),
@@ -87,7 +89,3 @@ export const ReversedChange = z.strictObject({
   laterCommits: z.array(z.string()).optional(),
 });
 export type ReversedChange = z.infer<typeof ReversedChange>;
-
-/** Says how to make the revert of a stack's update last. */
-export const describeDrift = (stack: string): string =>
-  `Mendgate does not update stack ${stack}, so a later deployment can bring the fault back. To make the fix last, undo the change in the stack's source and deploy it.`;

@@ -4,7 +4,15 @@ import { hasPlaceholder } from '../common/placeholders.ts';
 import { getKindGroup, getShortKind, isKnownKind, toApiObject } from '../kubernetes/any-kind.ts';
 import { Kind, kinds, type ObjectRef } from '../kubernetes/core.ts';
 import { listGeneratedKinds } from '../kubernetes/dependents.ts';
-import type { CreateStep, DeleteStep, EvictStep, KubernetesStep, PatchStep } from '../remediation/step.ts';
+import { handoverKey, releasedKey, unownedKeys } from '../kubernetes/field-managers.ts';
+import {
+  type CreateStep,
+  type DeleteStep,
+  type EvictStep,
+  isRecreation,
+  type KubernetesStep,
+  type PatchStep,
+} from '../remediation/step.ts';
 import type { CommandLocation } from './location.ts';
 import { formatList, formatManifestFiller, formatPatchFiller } from './masked-values.ts';
 import { chain, describeStale, formatJson, formatScript, formatWords, quoteLines, requireOutput } from './shell.ts';
@@ -41,7 +49,47 @@ function formatVerb(verb: string, { kind, namespace, name }: ObjectRef, location
 const nameManager = ({ proposal }: CommandLocation): string[] =>
   proposal === undefined ? [] : [`--field-manager=${formatOwnManager(proposal)}`];
 
-function renderPatch({ ref, isReplacement }: PatchStep, stored: readonly PatchOp[], location: CommandLocation): string {
+function renderPatch(step: PatchStep, ops: readonly PatchOp[], location: CommandLocation): string {
+  const write = renderWrite(step, ops, location);
+  if (step.appliedBy === undefined) return write;
+  const manager = step.isReplacement ? 'kubectl-replace' : 'kubectl-patch';
+  return chain(write, renderRelease(step.ref, location, manager, step.isSwap && step.appliedBy));
+}
+
+/**
+ * Gives up the written fields as the executor does, so that the next server-side apply has no conflict.
+ *
+ * @param defaultManager - The field manager of the write if it has no proposal.
+ * @param applier - The field manager that gets them, if any does.
+ */
+function renderRelease(ref: ObjectRef, location: CommandLocation, defaultManager: string, applier?: string): string {
+  const own = formatJson(location.proposal === undefined ? defaultManager : formatOwnManager(location.proposal));
+  const program = [
+    `.metadata.managedFields | map(select(.manager == ${own}))[0] as $entry |`,
+    `($entry.fieldsV1 | del(."${releasedKey}")) as $fields |`,
+    ...(applier === undefined ? [] : formatHandover(applier)),
+    `{metadata: {managedFields: map(select(.manager == ${own}).fieldsV1 = {"${releasedKey}": $fields})}}`,
+  ];
+  return [
+    formatVerb('get', ref, location, '-o', 'json', '--show-managed-fields'),
+    `jq -c ${quoteLines(program)}`,
+    formatVerb('patch', ref, location, '--type=merge', '--patch-file=/dev/stdin'),
+  ].join(' |\n');
+}
+
+/** The entry of the applier is gone if the patch has replaced all its fields. */
+function formatHandover(applier: string): string[] {
+  const name = formatJson(applier);
+  const isApplier = `.manager == ${name} and .operation == "Apply" and .subresource == null`;
+  return [
+    `(reduce ($fields | paths(. == {}) | select(. - ${formatJson(unownedKeys)} == .)) as $path`,
+    `  ({"${handoverKey}": {}}; setpath($path; {}))) as $handed |`,
+    `if any(${isApplier}) then . else . + [$entry + {manager: ${name}, operation: "Apply", fieldsV1: {}}] end |`,
+    `map(select(${isApplier}).fieldsV1 *= $handed) |`,
+  ];
+}
+
+function renderWrite({ ref, isReplacement }: PatchStep, stored: readonly PatchOp[], location: CommandLocation): string {
   const ops = narrowTests(stored);
   if (isReplacement) return renderReplacement(ref, ops, location);
   const patch = formatVerb('patch', ref, location, ...nameManager(location), '--type=json');
@@ -105,7 +153,12 @@ function narrowTests(ops: readonly PatchOp[]): PatchOp[] {
   ];
 }
 
-function renderCreation({ ref, manifest = {} }: CreateStep | DeleteStep, location: CommandLocation): string {
+function renderCreation(step: CreateStep | DeleteStep, location: CommandLocation): string {
+  const create = renderManifest(step, location);
+  return isRecreation(step) ? chain(create, renderRelease(step.ref, location, 'kubectl-create')) : create;
+}
+
+function renderManifest({ ref, manifest = {} }: CreateStep | DeleteStep, location: CommandLocation): string {
   const marked = toApiObject(location.proposal === undefined ? manifest : addAnnotation(manifest, location.proposal));
   const create = formatKubectl(location, ref.namespace, 'create', ...nameManager(location), '-f', '-');
   if (hasPlaceholder(marked)) return `${formatManifestFiller(marked)} |\n${create}`;

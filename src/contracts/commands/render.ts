@@ -2,6 +2,7 @@ import { hasRollback, type PlanStep } from '../remediation/step.ts';
 import { renderAwsStep } from './aws.ts';
 import { renderRequest } from './connections.ts';
 import { renderDockerStep } from './docker.ts';
+import { renderHelmChange } from './helm.ts';
 import { renderKubernetesStep } from './kubernetes.ts';
 import type { CommandLocation } from './location.ts';
 import { renderProgram } from './programs.ts';
@@ -35,6 +36,8 @@ export function renderCommand(
       return request && connection && renderRequest(request, connection);
     }
     case 'git.change':
+      return step.helm && renderHelmChange(step.helm, direction, location);
+    case 'git.keep':
       return undefined;
     default:
       return renderKubernetesStep(step, direction, location);

@@ -61,6 +61,24 @@ export const Declarations = z.strictObject({
     .max(1000)
     .refine((items) => isUnique(items.map(({ arn }) => arn)), repeatedWorkload)
     .default([]),
+  /** Where published Helm charts come from. A fix of their releases is then a `helm upgrade`. */
+  charts: z
+    .array(
+      z.strictObject({
+        /** The name of the chart, as in the label `helm.sh/chart`. */
+        name: Name,
+        /** The address of its Helm repository, or of its OCI registry without the chart's name. */
+        repository: z
+          .string()
+          .max(500)
+          .regex(
+            /^(?:https?|oci):\/\/[\w.:/~-]*[\w]$/,
+            'must be an https:// or oci:// address without credentials or a final slash',
+          ),
+      }),
+    )
+    .max(1000)
+    .optional(),
 });
 export type Declarations = z.infer<typeof Declarations>;
 nameSchema({ Declarations }, 'The workloads that are safe to roll back, and the volumes that are disposable.');

@@ -6,6 +6,7 @@ import { getHost, hasVerification } from '../remediation/description.ts';
 import { describeInput, listAllSteps, type Plan } from '../remediation/plan.ts';
 import { hasOnlyCommands, targetsCluster } from '../remediation/step.ts';
 import { describeSources } from '../remediation/value-source.ts';
+import { listLastingChanges } from './lasting.ts';
 import { getUserTask, isAboutUndo, userStepHeadings } from './request.ts';
 import { type Change, type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 import { shortenDiff } from './short-diff.ts';
@@ -171,7 +172,8 @@ function listChanges(context: PlanContext, readers: Readers, steps: readonly Ste
     const positions = steps.map(({ number }) => number - 1);
     return describeDiff({ ...plan, diff: deriveUndoDiff(plan, positions) }, maxDiffLines);
   }
-  const atSource = readers === 'users' && !isStale(context) ? plan.reverses?.command : undefined;
+  const showsCommands = readers === 'users' && !isStale(context);
+  const atSource = showsCommands ? plan.reverses?.command : undefined;
   const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.effects) || []);
   const incidental = effects.filter(({ isIncidental }) => isIncidental).map(formatEffect);
   const others = effects.filter(({ isIncidental }) => !isIncidental).map(formatEffect);
@@ -181,6 +183,7 @@ function listChanges(context: PlanContext, readers: Readers, steps: readonly Ste
     ...describeDiff(plan, maxDiffLines),
     { label: 'Follows from the change', text: incidental.join('\n') },
     { label: 'To undo it at the source', text: atSource ?? '' },
+    ...listLastingChanges(context, showsCommands && (context.unacknowledged ?? context.objections ?? []).length === 0),
   ].filter(({ text }) => text !== '');
 }
 

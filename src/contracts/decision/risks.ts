@@ -4,6 +4,7 @@ import { hasVerification } from '../remediation/description.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { type SafetyWarning, safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
 import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../remediation/step.ts';
+import { describeLasting } from './lasting.ts';
 import { isAboutUndo } from './request.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 import { hasOwnCommand } from './steps.ts';
@@ -29,6 +30,7 @@ export function listRisks(context: PlanContext, readers: Readers = 'users', show
     ...listObjections(context),
     ...listRollbackLimits(context),
     ...listFixLimits(plan),
+    ...describeLasting(plan),
   ];
   // The approvers of a plan that has started have accepted its warnings, so only its question stands out.
   const isAccepted = kind === 'confirmation' && !confirmation?.needsQuorum;

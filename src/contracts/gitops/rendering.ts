@@ -1,8 +1,13 @@
 import * as z from 'zod';
+import { HelmParameter } from '../remediation/helm.ts';
 
 /** The programs that render sources. */
 export const RenderProgram = z.enum(['helm', 'kustomize']);
 export type RenderProgram = z.infer<typeof RenderProgram>;
+
+/** What a chart can ask about its cluster. An API is named as `apps/v1`, or with a kind as `apps/v1/Deployment`. */
+export const Capabilities = z.strictObject({ kubeVersion: z.string(), apiVersions: z.array(z.string()) });
+export type Capabilities = z.infer<typeof Capabilities>;
 
 /** What to run on the files of a job. Helm renders the directory `chart`, and Kustomize builds the directory `0`. */
 export const RenderCommand = z.discriminatedUnion('program', [
@@ -15,7 +20,8 @@ export const RenderCommand = z.discriminatedUnion('program', [
     isUpgrade: z.boolean(),
     /** Later files override earlier ones. */
     valueFiles: z.array(z.string().regex(/^values-\d+\.yaml$/)),
-    parameters: z.array(z.object({ name: z.string(), value: z.string(), forceString: z.boolean().optional() })),
+    parameters: z.array(HelmParameter),
+    capabilities: Capabilities.optional(),
   }),
 ]);
 export type RenderCommand = z.infer<typeof RenderCommand>;

@@ -63,6 +63,8 @@ export const SourceEdit = z.strictObject({
   /** The namespace of manifests that have none. */
   defaultNamespace: z.string().optional(),
   valueFiles: z.array(z.string()).optional(),
+  /** The files that override the options of an Application if they exist, in rising precedence. */
+  overrideFiles: z.array(z.string()).optional(),
   /** The dotted paths of Helm values that are set outside the values files. */
   overriddenValues: z.array(z.string()).optional(),
   /** The object and field that hold the values, such as a HelmRelease. `directory` then defines that object. */

@@ -10,7 +10,8 @@ import { isKnownKind } from '../kubernetes/any-kind.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
 import { Command } from './command.ts';
-import { ValueSource, ValueSources } from './value-source.ts';
+import { HelmChange } from './helm.ts';
+import { isRestored, ValueSource, ValueSources } from './value-source.ts';
 
 /** The fields that every type of step has. */
 const StepBase = z.strictObject({
@@ -60,6 +61,10 @@ export const PatchStep = StepBase.extend({
   rollBackPods: z.boolean().optional(),
   /** Set if a field cannot be changed in place. A user then deletes the object, and creates it again with the patch. */
   isReplacement: z.literal(true).optional(),
+  /** The field manager that deploys the object with server-side apply. Mendgate then gives up the patched fields. */
+  appliedBy: z.string().optional(),
+  /** Set if the patch puts some fields in place of others, so that `appliedBy` must be able to remove them. */
+  isSwap: z.literal(true).optional(),
 });
 export type PatchStep = z.infer<typeof PatchStep>;
 
@@ -98,7 +103,7 @@ export const EvictStep = StepBase.extend({
 });
 export type EvictStep = z.infer<typeof EvictStep>;
 
-/** Changes a GitOps-managed object in Git, and waits until the change reaches the cluster. */
+/** Changes an object at its source, which is Git or a Helm release, and waits until the change reaches the cluster. */
 export const GitStep = StepBase.extend({
   type: z.literal('git.change'),
   ref: ObjectRef,
@@ -116,6 +121,8 @@ export const GitStep = StepBase.extend({
   effects: z.array(RenderedEffect).optional(),
   /** The unified diff of that edit, with secrets hidden. The executor commits no other lines. */
   fileDiff: z.string().optional(),
+  /** Set if a user makes the change with Helm, and not in Git. */
+  helm: HelmChange.optional(),
   /** Without one, a user commits `patch`. */
   pullRequest: PlannedPullRequest.optional(),
   /** The change as a strategic merge patch or a manifest, in YAML. Secret values are masked. */
@@ -145,6 +152,10 @@ export const listOwnSteps = ({ steps }: { steps: readonly PlanStep[] }): PlanSte
 /** Whether a step creates its object, directly or through Git. */
 export const createsObject = (step: PlanStep): step is CreateStep | (GitStep & { equivalent: CreateStep }) =>
   unwrapGitStep(step).type === 'kubernetes.create';
+
+/** Whether the object that a step or its rollback creates has existed before, so that a source may declare it. */
+export const isRecreation = ({ type, source }: CreateStep | DeleteStep): boolean =>
+  type === 'kubernetes.delete' || isRestored(source);
 
 /** A step that changes a Kubernetes cluster. */
 export type KubernetesStep = PatchStep | CreateStep | DeleteStep | EvictStep;
@@ -187,8 +198,19 @@ export const RunbookPlanStep = StepBase.extend({
 });
 export type RunbookPlanStep = z.infer<typeof RunbookPlanStep>;
 
-/** A command that runs at most once, when the plan's incident gets this status. It takes no lock. */
-export const FinalStep = RunbookPlanStep.extend({ after: z.enum(['recovered', 'escalated']) });
+/** Opens the pull request that keeps the live changes of a plan, and does not wait for its merge. The rollback closes it. */
+export const KeepStep = StepBase.extend({
+  type: z.literal('git.keep'),
+  pullRequest: PlannedPullRequest,
+  fileDiff: z.string(),
+  effects: GitStep.shape.effects,
+});
+export type KeepStep = z.infer<typeof KeepStep>;
+
+const after = z.enum(['recovered', 'escalated']);
+
+/** A step that runs at most once, when the plan's incident gets this status. It takes no lock. */
+export const FinalStep = z.discriminatedUnion('type', [RunbookPlanStep.extend({ after }), KeepStep.extend({ after })]);
 export type FinalStep = z.infer<typeof FinalStep>;
 
 /**
@@ -211,6 +233,7 @@ export type CommandStep = z.infer<typeof CommandStep>;
 export const PlanStep = z.discriminatedUnion('type', [
   PatchStep,
   GitStep,
+  KeepStep,
   CreateStep,
   DeleteStep,
   EvictStep,

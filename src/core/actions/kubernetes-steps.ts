@@ -1,8 +1,10 @@
+import type { FieldDiff } from '../../contracts/changes/change.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { copyAsJson } from '../../contracts/common/json.ts';
+import { copyAsJson, isRecord } from '../../contracts/common/json.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import { ownsClaims } from '../../contracts/kubernetes/dependents.ts';
+import { findApplier } from '../../contracts/kubernetes/field-managers.ts';
 import type {
   CreateStep,
   DeleteStep,
@@ -12,7 +14,8 @@ import type {
   PlanStep,
 } from '../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
-import { buildGuardedPatch } from './patch.ts';
+import { diffObjects } from '../evidence/changes/diff.ts';
+import { applyChanges, buildGuardedPatch } from './patch.ts';
 import { isOnlyRestart } from './restart.ts';
 
 /** The source of a step's values, and overrides for its defaults. */
@@ -46,12 +49,26 @@ export function buildPatchStep(
   };
   // The inverse of a restart is another restart, which is of use only if the pods must load a restored value.
   if (!options.rollBackLast && isOnlyRestart(object, changes)) return { ...step, effect: 'restart' };
+  const appliedBy = options.rollBackLast ? undefined : findApplier(object);
   return {
     ...step,
+    ...(appliedBy !== undefined && { appliedBy, ...(swapsFields(object, changes) && { isSwap: true }) }),
     ...(options.isReplacement && { isReplacement: true }),
     ...(options.rollBackLast && { rollBackLast: true }),
     ...(options.rollBackPods && { rollBackPods: true }),
   };
+}
+
+/** The fields that identify an element of a list. With another value, it is another element to a server-side apply. */
+const listKeys = ['name', 'port', 'containerPort', 'protocol', 'mountPath'];
+
+/** Whether some changes both remove and add a field, or replace an element of a list. */
+function swapsFields(object: KubeObject, changes: readonly FieldChange[]): boolean {
+  const fields = diffObjects(object, applyChanges(object, changes));
+  const replacesElement = ({ path, before, after }: FieldDiff) =>
+    (isRecord(before) && isRecord(after)) || listKeys.includes(String(path.at(-1)));
+  const isRemoved = fields.some(({ after }) => after === undefined);
+  return fields.some((field) => replacesElement(field) || (isRemoved && field.before === undefined));
 }
 
 /** Builds a step that creates an object. It needs a fixed name, so that a retry cannot create a second one. */

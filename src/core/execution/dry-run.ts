@@ -32,6 +32,7 @@ const methods: Record<PlanStep['type'], DryRunMethod> = {
   'kubernetes.delete': 'server',
   'kubernetes.evict': 'server',
   'git.change': 'git',
+  'git.keep': 'git',
   'aws.change': 'aws',
   'docker.change': 'docker',
   'runbook.step': 'runbook',

@@ -1,8 +1,10 @@
 import type { IncidentRecords } from '../../contracts/api/incidents.ts';
+import { undoActionId } from '../../contracts/changes/revert.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isHealthyAgain, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
+import { hasSucceeded } from '../execution/operations.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -14,6 +16,8 @@ import { type Stored, schemas } from '../platform/store/schemas.ts';
 export interface DueStep {
   proposal: Proposal;
   index: number;
+  /** `rollback` closes the pull request of a fix that is no longer in effect. */
+  direction: OperationRecord['direction'];
   record: OperationRecord | undefined;
   earlier: OperationRecord[];
 }
@@ -33,9 +37,10 @@ export async function queueFinalSteps(
   ending: Incident['status'],
   at: Instant,
 ): Promise<Write[]> {
-  if (ending === 'closed') return [];
   const proposals = await listItems(store, schemas.proposal, incidentPartition(tenant, incident), prefixes.proposal);
-  if (!proposals.some(({ value }) => hasFinalSteps(value, ending))) return [];
+  const mayWithdraw = ({ plan }: Proposal) =>
+    plan.finalSteps?.some((step) => step.type === 'git.keep' && !isUserStep(step));
+  if (!proposals.some(({ value }) => hasFinalSteps(value, ending) || mayWithdraw(value))) return [];
   const id = deriveId(incident, 'final steps', rev);
   return [queueStart({ id, tenant, incident, at, machine: 'remediation', input: { ending } })];
 }
@@ -45,27 +50,62 @@ export function findDueStep(records: Records): DueStep | undefined {
   const steps = listFinalSteps(records);
   const due = selectPlans(records);
   return (
+    findWithdrawal(records) ??
     steps.find(({ record }) => record !== undefined && record.completedAt === undefined) ??
     steps.find(
-      ({ record, after, proposal }) => !record && after === toEnding(records.incident.status) && due.includes(proposal),
+      ({ record, after, proposal, type }) =>
+        !record &&
+        after === toEnding(records.incident.status) &&
+        due.includes(proposal) &&
+        !(type === 'git.keep' && isTakenBack(proposal, records)),
     )
   );
 }
 
+/** Finds the pull request that would keep a fix which has been taken back, unless it is closed already. */
+function findWithdrawal(records: Records): DueStep | undefined {
+  return listFinalSteps(records)
+    .filter(
+      ({ type, record, proposal }) => type === 'git.keep' && hasSucceeded(record) && isTakenBack(proposal, records),
+    )
+    .map(({ proposal, index }): DueStep => {
+      const record = findRecord(records, proposal, index, 'rollback');
+      return { proposal, index, direction: 'rollback', record, earlier: [] };
+    })
+    .find(({ record }) => record?.completedAt === undefined);
+}
+
+/** Whether a step of a fix has been rolled back, or another plan has undone it. */
+function isTakenBack(fix: Proposal, { proposals, operations }: Records): boolean {
+  return operations.filter(hasSucceeded).some(({ proposal: id, step, direction }) => {
+    if (id === fix.id) return direction === 'rollback' && step < fix.plan.steps.length;
+    const { action, steps = [] } = proposals.find((item) => item.id === id)?.plan ?? {};
+    const isUndo = action?.id === undoActionId && action.params.proposal === fix.id;
+    return direction === 'forward' && (isUndo || steps[step]?.undoes === fix.id);
+  });
+}
+
+const findRecord = ({ operations }: Records, { id }: Proposal, index: number, direction: DueStep['direction']) =>
+  operations.find((item) => item.proposal === id && item.step === index && item.direction === direction);
+
 /** Lists the final steps that Mendgate runs for all plans of an incident, for either ending. */
-export function listFinalSteps({ proposals, operations }: Records) {
-  return proposals.flatMap((proposal) => {
+export function listFinalSteps(records: Records) {
+  return records.proposals.flatMap((proposal) => {
     const { steps, finalSteps = [] } = proposal.plan;
     const own = finalSteps.flatMap((step, position) => {
       if (isUserStep(step)) return [];
       const index = steps.length + position;
-      const record = operations.find((item) => item.proposal === proposal.id && item.step === index);
-      return { after: step.after, index, record };
+      const record = findRecord(records, proposal, index, 'forward');
+      return { type: step.type, after: step.after, index, direction: 'forward' as const, record };
     });
     return own.map((step) => ({
       ...step,
       proposal,
-      earlier: own.flatMap(({ after, index, record }) => (after === step.after && index < step.index && record) || []),
+      // A pull request does not depend on the commands of a runbook.
+      earlier:
+        step.type === 'git.keep'
+          ? []
+          : own.flatMap(({ after, index, record }) => (after === step.after && index < step.index && record) || []),
     }));
   });
 }

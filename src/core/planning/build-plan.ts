@@ -347,7 +347,8 @@ function toStep(write: Write & { source: ValueSource }): PlanStep {
   }
 }
 
-function describeRollback(steps: readonly PlanStep[]): string | undefined {
+/** Says what the rollback of some steps does. Returns undefined if they have none. */
+export function describeRollback(steps: readonly PlanStep[]): string | undefined {
   const reversible = listRollbackOrder(steps).filter(([, step]) => hasRollback(step));
   return reversible.length === 0 ? undefined : reversible.map(([, step]) => describeStepRollback(step)).join(' ');
 }

@@ -58,6 +58,7 @@ function renderStep(step: PlanStep): string {
       return renderAwsChange(step);
     case 'docker.change':
       return renderDockerChange(step);
+    case 'git.keep':
     case 'runbook.step':
     case 'command':
       return '';

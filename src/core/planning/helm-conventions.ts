@@ -1,6 +1,4 @@
-import { formatFieldPath } from '../../contracts/changes/change.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
-import { setsSecret } from './source-changes.ts';
 
 /** The values section for each kind other than workloads. Source: `helm create` and the Bitnami chart template. */
 const sections = new Map([
@@ -58,39 +56,4 @@ function listImageConventions(change: SourceChange): SourceChange[][] {
     return [Object.keys(before).map((key) => ({ path: ['image', key], before: before[key], after: after[key] }))];
   });
   return [...split, [{ ...change, path: ['image'] }]];
-}
-
-/** The values that have the same name and shape in most charts. Other conventions are only places to try by rendering. */
-const usualValues = [
-  /^(?:replicaCount|image\.\w+|service\.(?:port|type)|ingress\.className|persistence\.size)$/,
-  /^autoscaling\.(?:min|max)Replicas$/,
-  /^(?:resources|(?:liveness|readiness|startup)Probe|nodeSelector|tolerations|affinity)(?:\.|$)/,
-];
-
-function findUsualValues(kind: string, change: SourceChange): SourceChange[] | undefined {
-  // The usual names are those of the main container.
-  if (change.path.includes('initContainers') || findContainer(change.path)?.index) return undefined;
-  const isUsual = ({ path }: SourceChange) =>
-    path.every((key) => typeof key === 'string' && !key.includes('.')) &&
-    usualValues.some((pattern) => pattern.test(formatFieldPath(path)));
-  return listValueConventions(kind, change).find((values) => values.every(isUsual));
-}
-
-function formatAssignment(change: SourceChange): string {
-  const { path, after = null } = change;
-  const text = typeof after === 'string' ? after : JSON.stringify(after);
-  return `${formatFieldPath(path)}=${setsSecret(change) || text.length > 200 ? '(see the diff)' : text}`;
-}
-
-/** Returns sentences that name the values to set, such as `replicaCount=3`, and the fields that have no usual value. */
-export function describeValueChanges(kind: string, changes: readonly SourceChange[]): string[] {
-  const values = changes
-    .flatMap((change) => findUsualValues(kind, change) ?? [])
-    .filter(({ before, after }) => before !== after)
-    .map(formatAssignment);
-  const fields = changes.filter((change) => !findUsualValues(kind, change)).map(({ path }) => formatFieldPath(path));
-  return [
-    ...(values.length > 0 ? [`In a chart with the usual value names, set ${values.join(', ')}.`] : []),
-    ...(fields.length > 0 ? [`Look in the chart for what sets ${fields.join(', ')}.`] : []),
-  ];
 }

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
-import { capitalize, joinSentences } from '../../contracts/common/text.ts';
+import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -20,7 +20,6 @@ import { findResourceManager, type ResourceManager } from '../evidence/cluster/r
 import { maskJson } from '../platform/common/masking.ts';
 import { renderDiff } from './diff.ts';
 import { hasSourceChecksum, isGenerated, isMendgateAnnotation } from './generated-fields.ts';
-import { describeValueChanges } from './helm-conventions.ts';
 import { buildMergePatch, diffObjectSource } from './source-changes.ts';
 
 /** Longer than the executor's own limits, which end with a more specific outcome. */
@@ -40,8 +39,8 @@ export const survivesReconciliation = (id: string): boolean =>
   /^(?:pod|node|rollout)\.|^(?:workload\.restart|job\.suspend)$/.test(id);
 
 /**
- * Replaces the writes to GitOps-managed objects with one change to their source, and says how to keep a fix to a Helm
- * release. Call it after the guardrails have checked the patches.
+ * Replaces the writes to GitOps-managed objects with one change to their source.
+ * Call it after the guardrails have checked the patches.
  *
  * @param writes - The writes that the plan's Kubernetes steps were built from.
  */
@@ -68,7 +67,6 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
   });
   return {
     ...plan,
-    solution: joinSentences(plan.solution, ...describeManagedChanges(managed)),
     steps: assignCommitters(joinSteps({ ...plan, steps }, listCommittedSteps(steps))),
     diff: renderDiff(steps),
     ...(inGit.length > 0 &&
@@ -197,8 +195,8 @@ export function assignCommitters(steps: readonly PlanStep[]): PlanStep[] {
 const describeSync = (step: PlanStep, manager: string): string =>
   `Let ${manager} update ${formatObjects(step)} in the same sync`;
 
-/** Builds the step that has the effect of a write through Git. */
-function toGitStep(step: GitStep['equivalent'], manager: string, changes: SourceChange[]): GitStep {
+/** Builds the step that has the effect of a write through the source of its object. */
+export function toGitStep(step: GitStep['equivalent'], manager: string, changes: SourceChange[]): GitStep {
   return {
     type: 'git.change',
     title: describeSync(step, manager),
@@ -214,33 +212,6 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
     changes,
   };
 }
-
-/** Says once for the objects of each manager what that means for the change. */
-function describeManagedChanges(managed: readonly ManagedChange[]): string[] {
-  const groups = Map.groupBy(managed, (item) => `managed by ${item.manager.name}${describeConsequence(item)}`);
-  return [...groups].flatMap(([predicate, items]) => {
-    const byName = Map.groupBy(items, ({ object }) => `${formatKind(object.kind)} ${object.metadata.name}`);
-    const advice = [...byName].flatMap(([name, own]) => {
-      const text = own.flatMap(listValueAdvice).join(' ');
-      return text ? `${byName.size > 1 ? `${name}: ` : ''}${text}` : [];
-    });
-    return [`${[...byName.keys()].join(', ')} ${byName.size > 1 ? 'are' : 'is'} ${predicate}`, ...advice];
-  });
-}
-
-const isComputed = ({ object, changes }: ManagedChange): boolean =>
-  changes.every((change) => isGenerated(object, change));
-
-function describeConsequence(item: ManagedChange): string {
-  if (item.write.isRecreation) return ', so the object is restored in Git. If Git still has it, a sync is enough.';
-  if (item.manager.isGitOps) return ', so the change is made in Git.';
-  return isComputed(item)
-    ? '. Its chart computes the changed fields, so the next release will set them again.'
-    : '. Put the change in its values too, or the next release will revert it.';
-}
-
-const listValueAdvice = (item: ManagedChange): string[] =>
-  item.manager.isGitOps || isComputed(item) ? [] : describeValueChanges(item.object.kind, item.changes);
 
 function renderPatch({ object, changes }: ManagedChange): string {
   const patch = buildMergePatch({ ...object, name: object.metadata.name }, changes);

@@ -22,7 +22,6 @@ import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
 import { needsSymptom } from '../diagnosis/causes/registry.ts';
 import { quote } from '../diagnosis/changes/added-text.ts';
 import { getField } from '../evidence/changes/revert.ts';
-import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -59,7 +58,9 @@ export function describeReversal(
   const isOnlyOverwritten = suspect && !undone && !isWhole && isIncidental(suspect, writes);
   if (isOnlyOverwritten && !reason && !intent) return undefined;
   const left = [...(undone?.omitted ?? []), ...omitted];
-  const command = isWhole && suspect && !suspect.isPartial ? formatSourceCommand(suspect, objects) : undefined;
+  const release = isWhole && !suspect?.isPartial ? suspect : undefined;
+  const command = release && formatGitRevert(release);
+  const isLatestRelease = release && left.length === 0 && undoesLatestRelease(release, writes, undone !== undefined);
   return {
     ...(by && { by: quote(by) }),
     ...(at && { at }),
@@ -71,6 +72,7 @@ export function describeReversal(
     ...(suspect?.blamedFields && { blamedFields: suspect.blamedFields }),
     ...(undone && !isRevertAction(call.id) && { isRevert: true }),
     ...(left.length > 0 && { omitted: left }),
+    ...(isLatestRelease && { isLatestRelease }),
     ...(command && { command }),
     ...(command && suspect?.commit && { commit: suspect.commit }),
     ...(command && suspect?.laterCommits && { laterCommits: suspect.laterCommits }),
@@ -117,29 +119,14 @@ function isStopped({ spec }: KubeObject): boolean {
   return replicas === 0 || paused === true || suspend === true;
 }
 
-/** An edit by hand has no revision, and the source does not have it. */
-function formatSourceCommand(
-  { revision, commit, laterCommits = [], hasSuccessor }: Suspect,
-  [object]: readonly KubeObject[],
-): string | undefined {
-  if (commit !== undefined) return join(['git', 'revert', ...laterCommits.toReversed(), commit]);
-  if (revision === undefined || object === undefined || findResourceManager(object)?.reverts) return undefined;
-  const { annotations, namespace = 'default' } = object.metadata;
-  const name = annotations?.['meta.helm.sh/release-name'];
-  // Helm keeps the numbers of its revisions in Secrets. Without one, it returns to the previous revision.
-  return (
-    name &&
-    quote(
-      join([
-        'helm',
-        'rollback',
-        name,
-        ...(hasSuccessor ? ['LAST_GOOD_REVISION'] : []),
-        '-n',
-        annotations?.['meta.helm.sh/release-namespace'] ?? namespace,
-      ]),
-    )
-  );
+const formatGitRevert = ({ commit, laterCommits = [] }: Suspect): string | undefined =>
+  commit && join(['git', 'revert', ...laterCommits.toReversed(), commit]);
+
+/** Whether some writes undo all of a release that is not known to have a successor. */
+function undoesLatestRelease(suspect: Suspect, writes: readonly Write[], isWholeRevert: boolean): boolean {
+  const isUndone = ({ object, fields = [] }: ReleasePart) =>
+    fields.every((field) => overwrites(writes, { object, fields: [field] }));
+  return !suspect.hasSuccessor && (isWholeRevert || listParts(suspect).every(isUndone));
 }
 
 /** A rule with values from these sources has found the object itself to be wrong, such as a pod that is stuck. */

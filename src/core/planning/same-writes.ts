@@ -13,7 +13,10 @@ function toWrite(step: PlanStep): unknown {
 
 /** Identifies everything that a plan writes. It is undefined for a plan that still needs a value. */
 export function hashWrites(plan: Plan): string | undefined {
-  const writes = listAllSteps(plan).map(unwrapGitStep).map(toWrite);
+  const writes = listAllSteps(plan)
+    .filter(({ type }) => type !== 'git.keep')
+    .map(unwrapGitStep)
+    .map(toWrite);
   return writes.length === 0 ? undefined : hashJson(copyAsJson({ writes })).slice(0, 20);
 }
 

@@ -1,6 +1,7 @@
 import { getKubeContext } from '../../contracts/deployment/clusters.ts';
 import { dryRunSteps } from '../execution/dry-run.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { preferHelmCommands } from '../planning/deployers/helm-steps.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
@@ -27,7 +28,7 @@ export const dryRunPlan = defineStep({
     const receipt = `${getStepIdempotencyKey('dry-run-plan', input)}#${initial.id}`;
     return commit<{ ok: boolean }>(store, { tenant, incident, receipt }, async () => {
       const { proposal } = await loadRemediationContext(store, input);
-      const plan = { ...proposal.value.plan, steps, location, address };
+      const plan = preferHelmCommands({ ...proposal.value.plan, steps, location, address });
       const planHash = computePlanHash(plan, proposal.value.cluster);
       return {
         output: { ok: dryRun.ok },

@@ -9,6 +9,7 @@ import { buildWaitForKey } from '../incidents/key-outage.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { assertOwnProposal } from '../incidents/unauthorized.ts';
+import { preferHelmCommands } from '../planning/deployers/helm-steps.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { deleteExpiredMarks } from '../platform/store/marks.ts';
@@ -127,6 +128,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
 function leavePlanToUser({ plan: drafted, cluster }: Proposal): Pick<Proposal, 'plan' | 'planHash'> {
   const leave = <Step extends PlanStep>(step: Step) => leaveToUser(step, 'it is in Assistant mode');
   const { steps, finalSteps } = drafted;
-  const plan = { ...drafted, steps: steps.map(leave), ...(finalSteps && { finalSteps: finalSteps.map(leave) }) };
+  const left = { ...drafted, steps: steps.map(leave), ...(finalSteps && { finalSteps: finalSteps.map(leave) }) };
+  const plan = preferHelmCommands(left);
   return { plan, planHash: computePlanHash(plan, cluster) };
 }

@@ -44,7 +44,7 @@ export const runFinalSteps = defineStep({
         if (record && !hasSucceeded(record) && earlier.every(hasSucceeded)) await reportFailure(ports, input, record);
       return { verdict: 'done' };
     }
-    const operation: Operation = { proposal: due.proposal, index: due.index, direction: 'forward' };
+    const operation: Operation = { proposal: due.proposal, index: due.index, direction: due.direction };
     const starts = operations.filter(({ proposal }) => proposal === due.proposal.id).map(({ startedAt }) => startedAt);
     assertOwnProposal(due.proposal, input);
     const obstacle = await findObstacle(ports, due, starts, now).catch(async (error) => {
@@ -71,10 +71,12 @@ function reportFailure({ store }: StepPorts<typeof id>, { tenant, incident, now 
 /** As for a rollback, the policy is not evaluated again. */
 async function findObstacle(
   ports: StepPorts<typeof id>,
-  { proposal, earlier }: DueStep,
+  { proposal, earlier, direction }: DueStep,
   starts: readonly string[],
   now: string,
 ): Promise<string | undefined> {
+  // Closing a pull request changes no target, and is right even if the approval has lapsed.
+  if (direction === 'rollback') return undefined;
   if (!(await loadOperation(ports.store, { proposal, index: 0, direction: 'forward' }))) return 'the plan has not run';
   const failed = earlier.find((record) => !hasSucceeded(record));
   if (failed) return `step ${failed.step + 1} did not succeed`;

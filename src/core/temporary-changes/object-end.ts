@@ -3,6 +3,7 @@ import type { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
 import { tryParseJson } from '../../contracts/common/json.ts';
 import { type Instant, parseInstant } from '../../contracts/common/time.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { hasHandoverMark } from '../../contracts/kubernetes/field-managers.ts';
 import { type PlanStep, unwrapGitStep } from '../../contracts/remediation/step.ts';
 import type { TemporaryChange, TemporaryEnd } from '../../contracts/remediation/temporary-change.ts';
 import { isInEffect } from '../evidence/changes/revert.ts';
@@ -75,8 +76,8 @@ const listDeployers = ({ metadata: { managedFields } }: KubeObject): DeployerEnt
 /** Whether a tool has deployed an object since a fix, and has set a field to the value of the fix or left it so. */
 function hasKept(deployer: DeployerEntry, field: FieldDiff, { since, stopgap }: TemporaryChange, object: KubeObject) {
   // A manager owns a field of the fix because it has applied the same value, or because Mendgate has handed the field over.
-  const isHandedOver = deployer.name === 'helm' && (deployer.at ?? since) <= since && field.path.at(-1) !== 'replicas';
-  if (field.after !== undefined && !isHandedOver && owns(deployer.fields, object, field.path)) return true;
+  if (field.after !== undefined && !hasHandoverMark(deployer.fields) && owns(deployer.fields, object, field.path))
+    return true;
   // A client-side apply sends nothing for an equal value, but records its manifest.
   const manifest = deployer.name === 'kubectl-client-side-apply' ? readLastApplied(object) : undefined;
   if (field.after !== undefined && manifest !== undefined && hasValue(manifest, field)) return true;

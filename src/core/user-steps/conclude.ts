@@ -98,7 +98,7 @@ function findProblem({ plan, userSteps, states, report, now }: Sighting, progres
   const missing = listRequestedSteps(plan, userSteps).find(
     (_, order) => progress[order] === 'awaited' && states[order]?.is === 'waiting',
   );
-  const patience = missing?.type === 'git.change' ? arrivalSeconds.git : arrivalSeconds.direct;
+  const patience = missing?.type === 'git.change' && !missing.helm ? arrivalSeconds.git : arrivalSeconds.direct;
   if (missing === undefined || secondsBetween(report.at, now) < patience) return undefined;
   return `the change that ${report.by} reported did not reach ${missing.ref.kind} ${missing.ref.name}`;
 }

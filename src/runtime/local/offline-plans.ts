@@ -10,6 +10,7 @@ import { describeInput, type Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { createClusterState } from '../../core/evidence/state/cluster-state.ts';
 import { buildPlan } from '../../core/planning/build-plan.ts';
+import { addOverwrites } from '../../core/planning/deployers/overwrites.ts';
 import { addDeclarations, fetchPlanningState } from '../../core/planning/live-state.ts';
 import { findRecommended } from '../../core/planning/opinions.ts';
 import { omitRepeatedWrites } from '../../core/planning/same-writes.ts';
@@ -86,7 +87,7 @@ export async function buildOfflinePlans(options: {
       unplanned.push({ rank, object, reason: draft.refused });
       continue;
     }
-    const { plan } = draft;
+    const plan = addOverwrites(draft.plan, state);
     if (plan.inputs !== undefined) {
       const needed = plan.inputs.map(describeInput).join('; ');
       unplanned.push({ rank, object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });

@@ -24,6 +24,7 @@ const coreFeatures = [
   'diagnosis/detection',
   'planning',
   'planning/gitops',
+  'planning/deployers',
   'planning/runbooks',
   'llm',
   'probes',

@@ -47,16 +47,25 @@ interface Options {
   /** Such as the `env` of a scripted model. */
   env?: Record<string, string>;
   config?: Parameters<typeof writeFastConfig>[0];
+  /** Gives the server only the reader's identity. */
+  isReadOnly?: boolean;
 }
 
 /** Starts a server with all three identities of a control plane, which it knows as `prod`. The caller must kill it. */
-export async function startClusterServer({ kubeconfigs }: ControlPlane, { env = {}, config }: Options = {}) {
+export async function startClusterServer(
+  { kubeconfigs }: ControlPlane,
+  { env = {}, config, isReadOnly }: Options = {},
+) {
   // The simulator's annotations would reveal the injected fault.
   const diagnosis = { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'], ...config?.diagnosis };
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
   const server = await startServerProcess(createDataPath(), [
     ...['--kubeconfig', kubeconfigs.mendgate, '--cluster', 'prod'],
-    ...['--context', 'reader', '--dry-run-context', 'dry-run', '--executor-context', 'executor'],
+    ...[
+      '--context',
+      'reader',
+      ...(isReadOnly ? [] : ['--dry-run-context', 'dry-run', '--executor-context', 'executor']),
+    ],
     ...['--default-config', writeFastConfig({ ...config, diagnosis })],
   ]).finally(() => vi.unstubAllEnvs());
   return withUserActions(server);

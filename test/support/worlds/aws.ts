@@ -131,6 +131,7 @@ export function createAws(scene: Scene): Aws {
     listMetricFilters: refuse,
     listWrites: refuse,
     findStack: refuse,
+    readTags: refuse,
     listStackUpdates: refuse,
     lookUp: refuse,
     apply: refuse,

@@ -96,7 +96,7 @@ export const table: AwsResourceType = {
     kmsKey: {},
   },
   actions: tableActions,
-  reads: ['cloudwatch:DescribeAlarms', 'dynamodb:DescribeTable', 'dynamodb:ListTables'],
+  reads: ['cloudwatch:DescribeAlarms', 'dynamodb:DescribeTable', 'dynamodb:ListTables', 'dynamodb:ListTagsOfResource'],
   inspect: { command: 'dynamodb describe-table --table-name' },
 };
 

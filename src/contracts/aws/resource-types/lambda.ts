@@ -250,6 +250,7 @@ export const lambdaFunction: AwsResourceType = {
     'lambda:ListEventSourceMappings',
     'lambda:ListFunctions',
     'lambda:ListLayerVersions',
+    'lambda:ListTags',
   ],
   inspect: { command: 'lambda get-function-configuration --function-name' },
 };

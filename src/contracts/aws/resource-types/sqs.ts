@@ -102,6 +102,7 @@ export const queue: AwsResourceType = {
     'sqs:GetQueueUrl',
     'sqs:ListDeadLetterSourceQueues',
     'sqs:ListMessageMoveTasks',
+    'sqs:ListQueueTags',
     'sqs:ListQueues',
   ],
   inspect: { command: 'sqs get-queue-url --queue-name' },

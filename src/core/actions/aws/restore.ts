@@ -6,7 +6,7 @@ import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { labelFields } from '../../../contracts/changes/field-label.ts';
-import { describeDrift, type ReleasePart } from '../../../contracts/changes/revert.ts';
+import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { type AwsView, findAwsView } from '../../evidence/aws/view.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
@@ -69,7 +69,7 @@ export function draftRestore(
     if ('refused' in restore) return restore;
     restores.push(restore);
   }
-  return combineRestores(parts, restores, context.target, stack);
+  return combineRestores(parts, restores, context.target);
 }
 
 /** Drafts the restore of the blamed resource. A plan that leaves it unchanged would fix nothing, and is refused. */
@@ -96,19 +96,14 @@ const refuseEmpty = ({ omitted }: Restore): ActionRefusal => ({
 });
 
 /** Makes one draft of the restores, which are in the order of their parts. */
-function combineRestores(
-  parts: readonly ReleasePart[],
-  restores: readonly Restore[],
-  target: Resource,
-  stack?: string,
-): ActionDraft {
+function combineRestores(parts: readonly ReleasePart[], restores: readonly Restore[], target: Resource): ActionDraft {
   const steps = restores.flatMap((restore) => restore.steps);
   const omitted = restores.flatMap((restore) => restore.omitted).map(({ message }) => message);
   const changed = parts.filter((_, index) => restores[index]?.steps.length);
   const sentences = [
     ...restores.flatMap(({ notes }) => notes),
     `It is in account ${target.account}, ${target.region}.`,
-    ...listWarnings(steps, stack),
+    ...warnOfMaskedValues(steps),
   ];
   return {
     title: formatTitle(steps, changed),
@@ -129,14 +124,6 @@ function combineRestores(
 function formatTitle([first, ...others]: readonly AwsStepDraft[], changed: readonly ReleasePart[]): string {
   if (first !== undefined && others.length === 0) return first.title;
   return formatReleaseTitle(changed.map(({ object }) => formatAwsRef(object)));
-}
-
-/** Tells the approver what a rollback cannot bring back, and what can bring the faulty change back. */
-function listWarnings(steps: readonly AwsStepDraft[], stack: string | undefined): string[] {
-  const drift = stack
-    ? describeDrift(stack)
-    : 'If CloudFormation or Terraform made the change, its next run can put it back: undo it there too.';
-  return [...warnOfMaskedValues(steps), drift];
 }
 
 /** Drafts the restore of one resource. Each step narrows the changed fields down to those that may be written now. */

@@ -4,6 +4,7 @@ import { isOwnManager } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { readWrittenFields } from '../../../contracts/kubernetes/field-managers.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
 const ManagedFieldsEntry = z.looseObject({
@@ -64,7 +65,7 @@ export function extractChanges(object: KubeObject, now: Instant): Change[] {
     const at = parseInstant(parsed.data?.time);
     if (!parsed.success || at === undefined || parsed.data.subresource === 'status') return [];
     if (secondsBetween(at, now) > recentSeconds || parsed.data.manager === placeholderManager) return [];
-    const fields = listFieldPaths(parsed.data.fieldsV1 ?? {}).filter((path) =>
+    const fields = listFieldPaths((readWrittenFields(parsed.data.fieldsV1) ?? {}) as Fields).filter((path) =>
       configurationFields.has(path.split(/[.[]/)[0] ?? ''),
     );
     if (fields.length === 0) return [];

@@ -1,8 +1,8 @@
 // Identifies the tool that deploys a Kubernetes object, from its metadata.
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { findApplier, listFieldManagers } from '../../../contracts/kubernetes/field-managers.ts';
 import type { Deployer } from '../../../contracts/remediation/deployer.ts';
-import { asRecord } from '../state/parse.ts';
 import { findResourceManager } from './resource-manager.ts';
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -25,16 +25,12 @@ export function findDeployer(object: KubeObject): Deployer | undefined {
   if (manager?.isGitOps) return { tool: 'gitops', name: manager.name };
   if (manager?.reverts) return undefined;
   const annotations = object.metadata.annotations ?? {};
-  const { managedFields } = object.metadata;
-  const entries = (Array.isArray(managedFields) ? managedFields : []).map(asRecord);
-  if (entries.some((entry) => terraform.test(String(entry.manager)))) return { tool: 'terraform' };
+  const managers = listFieldManagers(object).map((entry) => entry.manager);
+  if (managers.some((name) => terraform.test(name))) return { tool: 'terraform' };
   const release = annotations['meta.helm.sh/release-name'] ?? '';
   const namespace = annotations['meta.helm.sh/release-namespace'] ?? object.metadata.namespace ?? 'default';
   if (dnsName.test(release) && dnsName.test(namespace)) return { tool: 'helm', release, namespace };
   if (manager !== undefined) return { tool: 'helm' };
-  const isApplied = entries.some(
-    (entry) =>
-      entry.manager === 'kubectl-client-side-apply' || (entry.manager === 'kubectl' && entry.operation === 'Apply'),
-  );
+  const isApplied = managers.includes('kubectl-client-side-apply') || findApplier(object) !== undefined;
   return isApplied || lastApplied in annotations ? { tool: 'kubectl' } : undefined;
 }

@@ -2,6 +2,7 @@ import type { Change, FieldDiff, FieldPath } from '../../../contracts/changes/ch
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { readWrittenFields } from '../../../contracts/kubernetes/field-managers.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { findResourceManager } from '../cluster/resource-manager.ts';
@@ -35,7 +36,7 @@ const listManagers = ({ metadata: { managedFields } }: KubeObject): Manager[] =>
       name: redactText(sanitizeLine(String(manager).slice(0, 128))),
       at: parseInstant(time),
       isScale: subresource === 'scale',
-      fields: fieldsV1,
+      fields: readWrittenFields(fieldsV1),
     }))
     .sort((a, b) => compareStrings(b.at ?? '', a.at ?? ''))
     .slice(0, maxManagers);

@@ -2,7 +2,7 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
+import { createsObject, type GitStep, isImpliedStep, type PatchStep } from '../../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../../actions/credentials.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { readDeployedObject } from '../../planning/gitops/hashed-names.ts';
@@ -44,12 +44,16 @@ export const gitExecutor: Executor<GitStep> = {
   async execute(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return onlyUserCommits;
-    return followPullRequest(step, context, await openJob(step, step.pullRequest, context));
+    return followPullRequest(
+      step,
+      context,
+      await openJob({ ...step, pullRequest: step.pullRequest }, listGroup(step, context), context),
+    );
   },
   async rollBack(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return onlyUserCommits;
-    const job = await openJob(step, step.pullRequest, context);
+    const job = await openJob({ ...step, pullRequest: step.pullRequest }, listGroup(step, context), context);
     const fix = await withdrawPullRequest(job);
     if (fix === undefined) return { outcome: 'already_done', message: 'no pull request was opened' };
     if (fix.state !== 'merged') return { outcome: 'done', message: `closed ${fix.url}` };
@@ -87,13 +91,21 @@ async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun
   }
 }
 
-async function openJob(step: GitStep, planned: PlannedPullRequest, context: ExecutionContext): Promise<PullRequestJob> {
+/**
+ * Prepares the work on the pull request of a step.
+ *
+ * @param changed - The steps whose changes the pull request makes.
+ */
+export async function openJob(
+  { pullRequest: planned, fileDiff = '' }: { pullRequest: PlannedPullRequest; fileDiff?: string | undefined },
+  changed: readonly (GitStep | PatchStep)[],
+  context: ExecutionContext,
+): Promise<PullRequestJob> {
   const { ports, proposal, index } = context;
   const { git } = await openRepository(ports, proposal.tenant, planned.repository);
-  const holders = listGroup(step, context).filter(({ changes }) => hasPlaceholder(changes));
-  const objects =
-    holders.length > 0 ? (await readLive(holders, createReader(context))).filter((live) => live !== undefined) : [];
-  return { git, parser: ports.parser, planned, diff: step.fileDiff ?? '', proposal, index, isRevert: false, objects };
+  const holders = changed.filter(({ changes }) => hasPlaceholder(changes));
+  const objects = (await readLive(holders, createReader(context))).filter((live) => live !== undefined);
+  return { git, parser: ports.parser, planned, diff: fileDiff, proposal, index, isRevert: false, objects };
 }
 
 /** Lists a step and those whose changes are in its commit. */
@@ -116,7 +128,8 @@ const createReader =
     return readDeployedObject(writer?.cluster ?? (await openForReading(context)), ref);
   };
 
-const readLive = (steps: readonly GitStep[], read: ReadObject) => Promise.all(steps.map(({ ref }) => read(ref)));
+const readLive = (steps: readonly Pick<GitStep, 'ref'>[], read: ReadObject) =>
+  Promise.all(steps.map(({ ref }) => read(ref)));
 
 /** Groups the objects of a commit by their state. One that is `edited` has neither its original nor its planned values. */
 async function readLiveState(step: GitStep, context: Position, isRevert: boolean, read: ReadObject) {

@@ -4,6 +4,7 @@ import { commandExecutor } from './command.ts';
 import { dockerExecutor } from './docker.ts';
 import type { Executor } from './executor.ts';
 import { gitExecutor } from './git.ts';
+import { keepExecutor } from './git-keep.ts';
 import { createExecutor, deleteExecutor } from './kubernetes/create-delete.ts';
 import { evictExecutor } from './kubernetes/evict.ts';
 import { patchExecutor } from './kubernetes/patch.ts';
@@ -13,6 +14,7 @@ const executors: { [S in PlanStep as S['type']]: Executor<S> } = {
   'runbook.step': runbookExecutor,
   'kubernetes.patch': patchExecutor,
   'git.change': gitExecutor,
+  'git.keep': keepExecutor,
   'kubernetes.create': createExecutor,
   'kubernetes.delete': deleteExecutor,
   'kubernetes.evict': evictExecutor,

@@ -266,8 +266,8 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
     lastingFix
       ? `The fix was a stopgap, and the cause remains. Lasting fix, according to the LLM: ${toSentence(lastingFix)}`
       : cause && `Fix the cause, or the problem can return: ${cause}.`,
-    // A mitigation does not belong in the manifests. The fix for its cause does.
-    describeSourceChange(fixes.filter(({ remainingCause }) => remainingCause === undefined)),
+    facts.temporaryChanges?.some(({ stopgap, end }) => !stopgap && !end) &&
+      'The fix is temporary until its source has it.',
     temporary.length > 0 && `Undo ${quoteTitles(temporary)} when you no longer need the change.`,
     needless.length > 0 && `Consider undoing ${quoteTitles(needless)}, because nothing shows that the change helped.`,
   ].filter(Boolean);
@@ -280,25 +280,6 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
 
 const quoteTitles = (plans: readonly { title: string }[]): string =>
   plans.map(({ title }) => `"${title}"`).join(' and ');
-
-/** A change to a live object lasts only until its source is deployed again. A restart leaves nothing to keep. */
-function describeSourceChange(fixes: readonly Plan[]): string | undefined {
-  const stack = fixes.find(({ reverses }) => reverses?.stack)?.reverses?.stack;
-  if (stack) return `Undo the change in the source of stack ${stack} too, or its next deployment can undo the fix.`;
-  const isOnlyInCluster = fixes
-    .flatMap(({ steps }) => steps)
-    .some(
-      (step) =>
-        step.type === 'kubernetes.patch' &&
-        step.ref.namespace !== undefined &&
-        step.changes.some(({ path }) => !/template.metadata.annotations/.test(path)),
-    );
-  if (!isOnlyInCluster) return undefined;
-  // That command changes the target without an approval, so it cannot be one of the overview's.
-  return fixes.some(({ reverses }) => reverses?.command)
-    ? 'Undo the release at its source with the command in the plan, or the next deployment can undo the fix.'
-    : 'Make the same change in your manifests, or the next deployment can undo it.';
-}
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {
   const kept = remediations.filter(({ outcome }) =>

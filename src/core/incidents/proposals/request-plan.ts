@@ -136,5 +136,7 @@ async function draftCall(
     .filter(({ cause }) => cause === suspectChange.id)
     .map(({ facts: { failing: _, ...facts }, ...change }) => ({ ...change, facts }));
   const plan = hasEnded(incident.status) ? { ...built.plan, preconditions: changes } : built.plan;
-  return { proposal: await attachSources(ports, createProposal(options, { plan, isSimulated }), 'request') };
+  return {
+    proposal: await attachSources(ports, createProposal(options, { plan, isSimulated }), { caller: 'request' }),
+  };
 }

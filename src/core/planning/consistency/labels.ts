@@ -26,7 +26,8 @@ import { toViolation, type Violation } from './violation.ts';
 /** Checks a plan without a runbook against its action, and against every other action that it claims to be. */
 export function findActionViolation(plan: Plan): Violation | undefined {
   const { action, target, steps, finalSteps, verification, sameAs = [] } = plan;
-  if (finalSteps !== undefined || (verification.type === 'runbook' && verification.checks.length > 0))
+  const hasFinalCommand = finalSteps?.some(({ type }) => type !== 'git.keep');
+  if (hasFinalCommand || (verification.type === 'runbook' && verification.checks.length > 0))
     return toViolation('runbook', 'missing', 'final steps and checks only with one');
   const own = action.id === undoActionId ? [] : listOwnSteps(plan);
   const undone = steps.filter((step) => !own.includes(step));
@@ -64,7 +65,7 @@ function assessOwnRisk(id: string, steps: readonly PlanStep[]): Risk {
 
 /** An undo can write whatever its fix has written, and therefore always needs an approver. It runs no command. */
 function findUndoViolation(steps: readonly PlanStep[], plan: Plan): Violation | undefined {
-  const command = steps.find(({ type }) => type === 'command' || type === 'runbook.step');
+  const command = steps.find(({ type }) => type === 'command' || type === 'runbook.step' || type === 'git.keep');
   if (command !== undefined) return toViolation('type', command.type, 'no command in an undo');
   const fix = plan.action.id === undoActionId ? String(plan.action.params.action) : '';
   return findMilderRisk(plan, assessUndoRisk(assessOwnRisk(fix, []), steps));
@@ -110,6 +111,8 @@ function listPossibleEffects(planned: PlanStep, { action }: Plan): readonly Plan
       return invertChange(step.change) ? lastingEffects : ['irreversible'];
     case 'docker.change':
       return step.change.action === 'restart' ? ['restart'] : lastingEffects;
+    case 'git.keep':
+      return ['reversible'];
     case 'runbook.step':
     case 'command':
       // The database itself keeps a statement read-only.

@@ -28,6 +28,7 @@ export function findScopeViolation(planned: PlanStep, call: TargetedCall): Viola
   const undeclared = toViolation('type', step.type, `only the steps of ${call.id}`);
   const hasAction = (test: (id: string) => boolean) => parts.some(({ action }) => test(action.id));
   switch (step.type) {
+    case 'git.keep':
     case 'runbook.step':
     case 'docker.change':
       return undeclared;

@@ -1,53 +1,78 @@
-import { AwsRef } from '../../../contracts/aws/resources.ts';
-import { errorCodes, toMendgateError } from '../../../contracts/common/errors.ts';
+import { nameDeployer, type Overwrite } from '../../../contracts/remediation/deployer.ts';
+import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import type { AwsStep, PlanStep } from '../../../contracts/remediation/step.ts';
-import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import { attachPullRequests, type PlanningPorts } from '../gitops/plan-pull-requests.ts';
-import { listOverwrites, mayBeDeclared, type StepTarget } from './overwrites.ts';
+import { attachPullRequests, type PlanningPorts, planKeepSteps, proofSeconds } from '../gitops/plan-pull-requests.ts';
+import { listRepositories } from '../gitops/repositories.ts';
+import { toGitStep } from '../managed-objects.ts';
+import { computePlanHash } from '../plan-hash.ts';
+import { planHelmChange } from './helm-change.ts';
+import { readChanges } from './helm-steps.ts';
+import { findLiveFix } from './live-fix.ts';
+import { listOverwrites } from './overwrites.ts';
+import { readTargets } from './targets.ts';
 
 /** The ports that finding the sources of a plan's targets uses. */
 export type SourcePorts = PlanningPorts & Pick<Ports, 'aws'>;
 
+/** What decides how a proposal is adapted, besides its plan. */
+export interface SourceOptions {
+  /** `request` shortens the time for rendering, because an API request is waiting. */
+  caller?: keyof typeof proofSeconds;
+  /** Set for the undo of a fix that its source has. The undo of any other fix returns to the source. */
+  undoesDeclaredFix?: boolean;
+}
+
 /**
  * Adapts a drafted proposal to where the values of its targets are declared. Every proposal passes this last, whoever
  * wrote its plan.
- *
- * @param caller - `request` shortens the time for rendering, because an API request is waiting.
  */
-export async function attachSources(ports: SourcePorts, drafted: Proposal, caller?: 'request'): Promise<Proposal> {
-  const proposal = await attachPullRequests(ports, drafted, caller);
-  const { overwrittenBy: _earlier, ...plan } = proposal.plan;
-  const targets = await Promise.all(
-    plan.steps.map((step) => (mayBeDeclared(step, plan) ? readTarget(ports, proposal, step) : undefined)),
-  );
-  const overwrittenBy = listOverwrites(plan, targets);
-  return { ...proposal, plan: { ...plan, ...(overwrittenBy.length > 0 && { overwrittenBy }) } };
+export async function attachSources(
+  ports: SourcePorts,
+  drafted: Proposal,
+  options: SourceOptions = {},
+): Promise<Proposal> {
+  const { caller = drafted.submission ? 'request' : 'workflow', undoesDeclaredFix } = options;
+  const fresh = { ...drafted, plan: omitSources(drafted.plan) };
+  const inGit = await attachPullRequests(ports, fresh, caller);
+  const proposal = (await findLiveFix(ports, fresh, inGit)) ?? inGit;
+  let { plan } = proposal;
+  const targets = await readTargets(ports, proposal, undoesDeclaredFix);
+  const objects = targets.map((target) => (target && 'object' in target ? target.object : undefined));
+  for (const overwrite of listOverwrites(plan, targets)) {
+    const kept = await keepInGit(ports, { ...proposal, plan }, overwrite, caller);
+    const seconds = proofSeconds[caller];
+    const helm = 'plan' in kept ? undefined : await planHelmChange(ports, proposal, overwrite, { objects, seconds });
+    const how = 'plan' in kept ? { keptBy: listAllSteps(plan).length } : { ...kept, ...(helm && { helm }) };
+    const next = 'plan' in kept ? kept.plan : plan;
+    plan = { ...next, overwrittenBy: [...(plan.overwrittenBy ?? []), { ...overwrite, ...how }] };
+  }
+  return { ...proposal, plan, planHash: computePlanHash(plan, proposal.cluster) };
 }
 
-function readTarget(ports: SourcePorts, proposal: Proposal, step: PlanStep): Promise<StepTarget> {
-  return step.type === 'aws.change' ? readAwsDeployer(ports, proposal, step) : readObject(ports, proposal, step);
+/** The plan of an edit is a copy of one that has been adapted. */
+function omitSources({ overwrittenBy: _overwrites, finalSteps = [], ...plan }: Plan): Plan {
+  const others = finalSteps.filter(({ type }) => type !== 'git.keep');
+  return { ...plan, ...(others.length > 0 && { finalSteps: others }) };
 }
 
-async function readObject({ clusters }: SourcePorts, proposal: Proposal, step: PlanStep): Promise<StepTarget> {
-  if (step.type !== 'kubernetes.patch' && step.type !== 'kubernetes.delete') return undefined;
-  const cluster = await clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
-  // The plan is still offered if its object may only be listed.
-  const object = await cluster.get(step.ref).catch((error) => {
-    if (errorCodes[toMendgateError(error).code].retryable) throw error;
+/** Adds the pull request that keeps some patches, if a mapping says where a pipeline deploys their objects from. */
+async function keepInGit(
+  ports: SourcePorts,
+  proposal: Proposal,
+  { deployer, steps }: Overwrite,
+  caller: keyof typeof proofSeconds,
+): Promise<{ plan: Plan } | Pick<Overwrite, 'editProblem'>> {
+  const placed = steps.flatMap(({ position: index, fields }) => {
+    const step = proposal.plan.steps[index];
+    if (step?.type !== 'kubernetes.patch') return [];
+    return { index, step: toGitStep(step, nameDeployer(deployer), readChanges(step, fields)) };
   });
-  return object ? { object } : undefined;
-}
-
-async function readAwsDeployer({ aws }: SourcePorts, { id, plan }: Proposal, step: AwsStep): Promise<StepTarget> {
-  const findStack = async () => {
-    const ref = AwsRef.parse(step.ref);
-    const account = await aws.open(step.ref, 'reader', { session: id });
-    const resource = await account.describe(ref);
-    return resource && account.findStack(ref, resource);
-  };
-  // CloudFormation allows few reads, and a fix must not wait for one.
-  const stack = await findStack().catch(() => plan.reverses?.stack);
-  return stack === undefined ? undefined : { deployer: { tool: 'cloudformation', stack } };
+  if (!['helm', 'kubectl'].includes(deployer.tool) || placed.length < steps.length) return {};
+  const isMapped = (await listRepositories(ports.store, proposal.tenant))
+    .flatMap(({ mappings }) => mappings)
+    .some(({ cluster, namespace }) => cluster === proposal.cluster && namespace === placed[0]?.step.ref.namespace);
+  if (!isMapped) return {};
+  const result = await planKeepSteps(ports, proposal, placed, caller);
+  return 'problem' in result ? { editProblem: result.problem } : result;
 }

@@ -11,12 +11,14 @@ import {
   ApplicationSpec,
   type ArgoSource,
   FluxSourceSpec,
+  findImageOverride,
   getArgoRevision,
   HelmReleaseSpec,
   isRendered,
   KustomizationSpec,
   listArgoSources,
   listArgoValueFiles,
+  listOverrideFiles,
   listReferenced,
   parseSpec,
   type SourceRef,
@@ -225,15 +227,10 @@ async function locateApplication(context: LocateContext, owner: KubeObject, edit
   const field = ['spec', ...(spec.sources.length > 0 ? ['sources', String(sources.indexOf(source))] : ['source'])];
   const { images = [], components, ...kustomize } = source.kustomize ?? {};
   const image = edit.changes.find(isImage);
-  const index = images.findIndex(
-    (entry) => image && parseImage(entry.split('=').at(-1)).name === parseImage(image.before).name,
-  );
-  const entry = images[index];
-  if (entry !== undefined) {
-    const original = parseImage(entry.split('=')[0]).name;
-    const after = `${entry.includes('=') || original !== parseImage(image?.after).name ? `${original}=` : ''}${image?.after}`;
-    return locateField(context, owner, edit, [...field, 'kustomize', 'images', String(index)], after);
-  }
+  const override = image && findImageOverride(images, image);
+  // An entry with another tag than the live one is overridden by a file.
+  if (override && !isOverridden(images[override.index], image))
+    return locateField(context, owner, edit, [...field, 'kustomize', 'images', String(override.index)], override.after);
   rejectOverrides(owner, kustomize, edit);
 
   const { helm, chart, path, plugin } = source;
@@ -247,6 +244,9 @@ async function locateApplication(context: LocateContext, owner: KubeObject, edit
   return locateArgoFiles(source, sources, {
     ...named,
     recursive: source.directory?.recurse,
+    ...(path !== undefined && {
+      overrideFiles: listOverrideFiles(owner).map((name) => resolvePath(resolvePath('', path), name)),
+    }),
     targetNamespace: source.kustomize?.namespace,
     defaultNamespace: spec.destination.namespace,
     components: components?.map((component) => resolvePath(resolvePath('', path ?? ''), component)),
@@ -255,6 +255,11 @@ async function locateApplication(context: LocateContext, owner: KubeObject, edit
       untraceable: `Application ${owner.metadata.name} uses a plugin: add a mapping to the repository`,
     }),
   });
+}
+
+function isOverridden(entry: string | undefined, { before }: SourceChange): boolean {
+  const [own, live] = [parseImage(entry?.split('=').at(-1)), parseImage(before)];
+  return own.tag !== undefined && live.tag !== undefined && own.tag !== live.tag;
 }
 
 /** Selects the source that renders an object. Among several, the object's chart label decides. */

@@ -2,8 +2,9 @@
 // Source: the CRDs of Argo CD (argoproj.io/v1alpha1) and Flux (toolkit.fluxcd.io).
 import * as z from 'zod';
 import { Json } from '../../../contracts/common/json.ts';
-import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
+import type { GitOpsKind, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { cannotEdit } from './sources/checkout.ts';
 
@@ -40,6 +41,10 @@ const ArgoSource = z.object({
 });
 export type ArgoSource = z.infer<typeof ArgoSource>;
 
+/** What a source says about how it is rendered. */
+export const ArgoOptions = ArgoSource.pick({ kustomize: true, helm: true });
+export type ArgoOptions = z.infer<typeof ArgoOptions>;
+
 const ArgoSources = z.object({ source: ArgoSource.optional(), sources: list(ArgoSource) });
 
 /** The spec of an Application, or of the template of an ApplicationSet. */
@@ -72,6 +77,26 @@ export const listArgoValueFiles = (source: ArgoSource, sources: readonly ArgoSou
     const origin = sources.find(({ ref }) => file.startsWith(`$${ref}/`));
     return origin ? { origin, file: file.slice(file.indexOf('/')) } : { origin: source, file };
   });
+
+/** Names the files in a source's directory that override its options, in rising precedence. */
+export const listOverrideFiles = ({ metadata: { name, namespace } }: KubeObject): string[] => [
+  '.argocd-source.yaml',
+  `.argocd-source-${name}.yaml`,
+  // This is the name of an Application outside Argo CD's own namespace.
+  ...(namespace ? [`.argocd-source-${namespace}_${name}.yaml`] : []),
+];
+
+/** Finds the entry of `kustomize.images` that sets an image, and returns its position and its new text. */
+export function findImageOverride(entries: readonly string[], { before, after }: SourceChange) {
+  const index = entries.findIndex((item) => parseImage(item.split('=').at(-1)).name === parseImage(before).name);
+  const entry = entries[index];
+  if (entry === undefined) return undefined;
+  const original = parseImage(entry.split('=')[0]).name;
+  return {
+    index,
+    after: `${entry.includes('=') || original !== parseImage(after).name ? `${original}=` : ''}${after}`,
+  };
+}
 
 /** The spec of a Flux Kustomization. */
 export const KustomizationSpec = z.looseObject({

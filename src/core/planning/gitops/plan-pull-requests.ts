@@ -9,6 +9,7 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { SafetyWarning } from '../../../contracts/remediation/safety.ts';
 import {
   createsObject,
+  type FinalStep,
   type GitStep,
   isImpliedStep,
   isUserStep,
@@ -20,7 +21,8 @@ import { createEmptyState } from '../../evidence/state/cluster-state.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { GitRepository } from '../../platform/ports/git.ts';
+import type { Cluster } from '../../platform/ports/cluster.ts';
+import type { GitRepository, Renderer, RenderSession } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { checkPlan } from '../check-plan.ts';
 import { renderDiff } from '../diff.ts';
@@ -51,7 +53,7 @@ export type PlanningPorts = Pick<
 >;
 
 /** The time for rendering one plan. A submitted or requested plan is drafted while its API request waits. */
-const proofSeconds = { workflow: 60, request: 12 };
+export const proofSeconds = { workflow: 60, request: 12 };
 
 const toReason = (error: unknown): string => toLine(toMendgateError(error).message);
 const needsEdit = (step: PlanStep): boolean => step.type === 'git.change' && !isImpliedStep(step);
@@ -139,6 +141,65 @@ export async function attachSuggestedEdit(
   return { ...proposal, plan, planHash: computePlanHash(plan, proposal.cluster) };
 }
 
+/**
+ * Adds a final step for each pull request that keeps some live patches. Every edit must be proven.
+ *
+ * @param patches - Each as the step that would make it through Git.
+ * @returns The plan, or why there is no such pull request. It does not throw.
+ */
+export async function planKeepSteps(
+  ports: PlanningPorts,
+  proposal: Proposal,
+  patches: readonly PlacedStep[],
+  caller: keyof typeof proofSeconds,
+): Promise<{ plan: Plan } | { problem: string }> {
+  const { steps, solution, finalSteps = [] } = proposal.plan;
+  const plan = structuredClone(proposal.plan);
+  for (const { index, step } of patches) plan.steps[index] = step;
+  const added: FinalStep[] = [];
+  try {
+    for (const source of await openSources(ports, proposal, patches, caller)) {
+      const found = await addEffects(ports, { ...proposal, plan }, source, await source.findEdit());
+      if ('problem' in found) return { problem: found.problem };
+      if (found.is !== 'proven') return { problem: `rendering cannot prove the edit: ${found.reason}` };
+      addPullRequest(plan, source, found);
+      const { ref, source: valueSource, pullRequest, effects } = plan.steps[source.index] as GitStep;
+      const title = `Once the fix has helped, open a pull request for ${found.paths} on ${source.revision.branch}`;
+      const step = {
+        title,
+        ref,
+        source: valueSource,
+        effect: 'reversible',
+        idempotent: true,
+        after: 'recovered',
+      } as const;
+      if (pullRequest)
+        added.push({ type: 'git.keep', ...step, pullRequest, fileDiff: found.diff, ...(effects && { effects }) });
+    }
+  } catch (error) {
+    return { problem: toReason(error) };
+  }
+  return { plan: { ...plan, steps, solution, finalSteps: [...finalSteps, ...added] } };
+}
+
+/** Returns a session that starts with its first use, and renders charts with the version and the APIs of a cluster. */
+export function openRenderSession(
+  { renderer }: Pick<Ports, 'renderer'>,
+  cluster: Pick<Cluster, 'readCapabilities'>,
+  limits: Parameters<Renderer['open']>[0],
+): RenderSession & { start(): Promise<RenderSession> } {
+  const start = memoize(async () => renderer.open(limits));
+  const readCapabilities = memoize(async () => cluster.readCapabilities?.());
+  return {
+    start,
+    async render({ command, files }) {
+      const capabilities = command.program === 'helm' ? await readCapabilities() : undefined;
+      return (await start()).render({ command: { ...command, ...(capabilities && { capabilities }) }, files });
+    },
+    download: async (url, headers) => (await start()).download(url, headers),
+  };
+}
+
 type Source = Awaited<ReturnType<typeof openSources>>[number];
 
 /** Opens the latest commit of each branch that defines the objects of some steps. `index` is that of the first in `group`. */
@@ -190,17 +251,17 @@ async function openSources(
     const group: EditSearch['group'] = [first, ...others];
     const search = { revision, group, clusterName, repositories, reverses: proposal.plan.reverses };
     // The time for rendering starts with the download, and not while the task waits for a process.
-    const openSession = memoize(async () => ports.renderer.open({ seconds, repository: revision.url }));
+    const { start, render, download } = openRenderSession(ports, cluster, { seconds, repository: revision.url });
     const unreadClusters = new Set<string>();
     const host: EditHost = {
       readFile: git.readFile,
       listDirectory: git.listDirectory,
       listHistory: git.listHistory,
       listChangedFiles: git.listChangedFiles,
-      readArchive: (commit) => openSession().then(() => git.readArchive(commit)),
+      readArchive: (commit) => start().then(() => git.readArchive(commit)),
       readConnectedArchive: async (url, ref) => (await openRepository(ports, tenant, url)).git.readArchive(ref),
-      render: async (job) => (await openSession()).render(job),
-      download: async (url, headers) => (await openSession()).download(url, headers),
+      render,
+      download,
       findGitOpsObjects: async (...args) => (await cluster.findGitOpsObjects?.(...args)) ?? [],
       listByType: async (...args) => (await cluster.listByType?.(...args)) ?? [],
       async searchOtherClusters(kinds) {

@@ -9,6 +9,7 @@ import {
 } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { opinionLabel } from '../../../contracts/llm/opinion.ts';
+import { listAllSteps } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -145,8 +146,12 @@ function describePullRequest(
 ): string {
   if (isRevert)
     return `Reverts the fix for Mendgate incident \`${incident}\`, which did not end in a verified recovery. Close this to keep the fix.`;
-  const step = plan.steps[index];
-  const effects = (step?.type === 'git.change' && step.effects) || [];
+  const step = listAllSteps(plan)[index];
+  const effects = (step && 'effects' in step && step.effects) || [];
+  const purpose =
+    step?.type === 'git.keep'
+      ? 'It is in effect in the cluster. Merge this, or the next deployment can undo it.'
+      : 'After the merge, Mendgate waits for the sync and verifies recovery. Close this to cancel the fix.';
   const details = [
     '## Cause and fix',
     quote([
@@ -159,7 +164,7 @@ function describePullRequest(
     quote(plan.evidence.slice(0, 20).map((line) => `${line.from}: ${formatCitedLine(line)}`)),
   ];
   return [
-    `The approved fix for Mendgate incident \`${incident}\`. After the merge, Mendgate waits for the sync and verifies recovery. Close this to cancel the fix.`,
+    `The approved fix for Mendgate incident \`${incident}\`. ${purpose}`,
     ...describeProof(planned, effects, parent, isPublic),
     ...(isPublic ? ['This repository is public, so the evidence is only shown in Mendgate.'] : details),
   ].join('\n\n');

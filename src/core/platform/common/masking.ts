@@ -5,8 +5,9 @@ import { stringify } from 'yaml';
 import { type Json, mapChildren, type PatchOp } from '../../../contracts/common/json.ts';
 import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
 import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
+import type { PlannedPullRequest, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import type { FinalStep, PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
 import { hideDeclaredSecrets, isIdentityField, isOtherObject } from './other-kinds.ts';
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';
@@ -118,7 +119,7 @@ function maskField(path: string, value: unknown, replace: Replacer): unknown {
 export const redactPlan = (plan: Plan): Plan => ({
   ...plan,
   steps: plan.steps.map((step) => redactStep(step, plan.diff)),
-  ...(plan.finalSteps && { finalSteps: redactJson(plan.finalSteps) }),
+  ...(plan.finalSteps && { finalSteps: plan.finalSteps.map((step) => redactStep(step) as FinalStep) }),
 });
 
 /**
@@ -129,25 +130,27 @@ export const redactPlan = (plan: Plan): Plan => ({
 export function redactStep(step: PlanStep, diff = ''): PlanStep {
   if (step.type === 'kubernetes.patch') return redactPatchStep(step, diff);
   if (step.type === 'kubernetes.create') return maskJson(step);
+  if (step.type === 'git.keep') return { ...step, pullRequest: omitEditValues(step.pullRequest) };
   if (step.type !== 'git.change') return redactJson(step);
-  // `equivalent` shows the values.
-  const omitValues = (changes: typeof step.changes) => changes.map(({ path }) => ({ path }));
   const { pullRequest, equivalent, restart } = step;
   return {
     ...step,
     equivalent: equivalent.type === 'kubernetes.patch' ? redactPatchStep(equivalent, diff) : maskJson(equivalent),
     ...(restart && { restart: redactPatchStep(restart, diff) }),
     changes: omitValues(step.changes),
-    ...(pullRequest && {
-      pullRequest: {
-        ...pullRequest,
-        suggested: undefined,
-        others: undefined,
-        edit: { ...pullRequest.edit, changes: omitValues(pullRequest.edit.changes) },
-      },
-    }),
+    ...(pullRequest && { pullRequest: omitEditValues(pullRequest) }),
   };
 }
+
+/** The direct write shows the values. */
+const omitValues = (changes: readonly SourceChange[]): SourceChange[] => changes.map(({ path }) => ({ path }));
+
+const omitEditValues = (pullRequest: PlannedPullRequest): PlannedPullRequest => ({
+  ...pullRequest,
+  suggested: undefined,
+  others: undefined,
+  edit: { ...pullRequest.edit, changes: omitValues(pullRequest.edit.changes) },
+});
 
 /** Equal secrets get equal placeholders, so that a command can read those that it does not change from the object. */
 function redactPatchStep(step: PatchStep, diff: string): PatchStep {

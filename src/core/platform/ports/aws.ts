@@ -133,6 +133,8 @@ export interface AwsAccount extends AwsReader {
   ): Promise<{ writes: AwsWrite[]; next: string | undefined }>;
   /** Returns the name of the CloudFormation stack that manages a resource, if there is one. */
   findStack(ref: AwsRef, resource: AwsResourceNow): Promise<string | undefined>;
+  /** Reads the tags of a resource that Mendgate has actions for. They are not redacted. */
+  readTags(ref: AwsRef, resource: AwsResourceNow): Promise<Record<string, string>>;
   /** Lists a stack's latest updates that had not ended by a time, newest first. */
   listStackUpdates(stack: string, since: Instant): Promise<StackUpdate[]>;
   /** Looks up what a setting of a resource could refer to. Returns undefined if that cannot be told. */

@@ -2,6 +2,7 @@ import type { Change } from '../../../contracts/changes/change.ts';
 import type { PatchOp } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
+import type { Capabilities } from '../../../contracts/gitops/rendering.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { AnyKind, Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
@@ -147,6 +148,8 @@ export interface Cluster {
   listReadableResources?(namespace: string | undefined): Promise<string[]>;
   /** Looks up types by such names, each in its best version. Those that are not installed or not served are left out. */
   findResourceTypes?(names: readonly string[]): Promise<ResourceType[]>;
+  /** Reads the version of the API server and all that it serves, as Helm does. */
+  readCapabilities?(): Promise<Capabilities>;
   /** Returns the recent recorded changes of a namespace and the cluster-scoped kinds. */
   readHistory?(namespace: string | undefined): Promise<RecordedHistory>;
   /** Finds the Argo CD or Flux objects with a name, in all namespaces. Only a live cluster has them. */

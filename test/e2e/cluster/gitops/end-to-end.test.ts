@@ -24,7 +24,7 @@ import {
 } from '../../../../tools/k8s/kube.ts';
 import { appConfig, brokenDeployment, faults, simulatorAnnotationPrefix } from '../../../support/cluster/faults.ts';
 import { buildAlertPayload, deploymentPath } from '../../../support/cluster/helpers.ts';
-import { type Files, type GitHost, startGitHost, token, writeFiles } from '../../../support/fakes/git-host.ts';
+import { type Files, type GitHost, startGitHost, token } from '../../../support/fakes/git-host.ts';
 import { startSmtpServer, type TestSmtpServer } from '../../../support/fakes/smtp-server.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import {
@@ -303,25 +303,14 @@ describe.concurrent('GitOps', () => {
     expect(host.pulls).toEqual([]);
   });
 
-  test('helm upgrade succeeds after a direct fix', async () => {
-    const release = ['shop', join(writeFiles(chart), 'app'), '--namespace=release'];
-    const kube = createWorkloadClient(admin, 'release');
-    const getLimit = async () =>
-      (await kube.deployment('cart')).spec?.template.spec?.containers[0]?.resources?.limits?.memory;
-    await createNamespace('release');
-    await helm('install', ...release);
-    const request = await alert('release');
-    expect(request.plan.solution).toContain('resources.limits.memory=128Mi');
+  test('fixes the live object if its source is out of reach and Argo CD does not heal it', async () => {
+    const { request } = await deploy('unreached', 'manifest', 'github', { url: 'https://127.0.0.1/acme/other' });
+    expect(request.plan).toMatchObject({
+      steps: [{ type: 'kubernetes.patch' }],
+      overwrittenBy: [{ deployer: { tool: 'gitops', name: 'Argo CD (unreached)' } }],
+    });
     await approve(request);
     expect(await waitForEnd(request)).toMatchObject({ outcome: 'looks_healthy' });
-    await helm('upgrade', ...release);
-    expect(await getLimit()).toBe('64Mi');
-    await helm('upgrade', ...release, '--set=resources.limits.memory=256Mi');
-    expect(await getLimit()).toBe('256Mi');
-
-    // As a control, an ordinary patch does cause the conflict.
-    await admin('PATCH', deploymentPath('release', 'cart'), faults.oom.inject, { type: patchTypes.json });
-    await expect(helm('upgrade', ...release)).rejects.toThrow(/conflict/);
   });
 
   test('the CLI connects and disconnects a repository, and never shows the token', async () => {

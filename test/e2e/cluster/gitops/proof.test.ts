@@ -14,9 +14,10 @@ import { openDependencies } from '../../../../src/core/planning/gitops/proof/ope
 import type { Subject } from '../../../../src/core/planning/gitops/proof/prove.ts';
 import { openProver, type Proof } from '../../../../src/core/planning/gitops/proof/prove.ts';
 import { toBytes } from '../../../../src/core/planning/gitops/proof/tree.ts';
-import { diffSource } from '../../../../src/core/planning/source-changes.ts';
+import { diffSource, withField } from '../../../../src/core/planning/source-changes.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
+import { application as notes, byArgo, planEdit } from '../../../support/builders/gitops-files.ts';
 import { serve } from '../../../support/connectors/helpers.ts';
 import { type Files, startGitHost, token, writeFiles } from '../../../support/fakes/git-host.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
@@ -118,6 +119,30 @@ const withChart = (files: Files, edit: Setup['edit'] = 'chart/prod.yaml'): Setup
   owners: release,
 });
 
+test.for([
+  ['Kustomize', overlays, 'prod', { kustomize: { images: ['cart:2'] } }, '- cart:1'],
+  [
+    'Helm',
+    { ...chart, 'chart/templates/cart.yaml': template('cart').replace('cart:1', 'cart:{{ .Values.image.tag }}') },
+    'chart',
+    { helm: { parameters: [{ name: 'image.tag', value: '2', forceString: true }] } },
+    'value: "1"',
+  ],
+] as const)('restores the tag that Argo CD Image Updater wrote for %s', async ([, files, path, overrides, line]) => {
+  const file = `${path}/.argocd-source-notes.yaml`;
+  const image = ['spec', 'template', 'spec', 'containers', '0', 'image'];
+  const live = withField(
+    deployment('cart', '64Mi', { namespace: 'shop', labels: byArgo }),
+    image,
+    'cart:2',
+  ) as KubeObject;
+  const commits = [{ ...files, [file]: stringify(overrides) }];
+  const result = await planEdit([live, notes({ path })], [image, 'cart:1'], commits, { searchPath: ensureRenderers() });
+  expect(result).toMatchObject({ is: 'proven', edit: `${file}: ${line}` });
+});
+
+const limitOverride = stringify({ helm: { parameters: [{ name: 'limit', value: '64Mi' }] } });
+
 test.for<[string, Setup]>([
   [
     'a patch in an overlay',
@@ -142,6 +167,13 @@ test.for<[string, Setup]>([
     }),
   ],
   [
+    "a parameter in Argo CD's override file, which replaces the Application's",
+    withChart(
+      { 'chart/prod.yaml': 'limit: 1Gi\n', 'chart/.argocd-source-prod.yaml': limitOverride },
+      'chart/.argocd-source-prod.yaml',
+    ),
+  ],
+  [
     'a chart with a library in the repository',
     withChart({
       'chart/Chart.yaml': `${chart['chart/Chart.yaml']}dependencies: [{name: lib, version: 1.0.0, repository: "file://../lib"}]`,
@@ -161,6 +193,7 @@ test.for<[string, Setup, RegExp]>([
     /memory of Deployment cart a value that is not planned/,
   ],
   ['no effect', withChart({}, 'chart/values.yaml'), /does not change Deployment cart/],
+  ['an overridden value', withChart({ 'chart/.argocd-source.yaml': limitOverride }), /does not change Deployment cart/],
   [
     'another overlay',
     { files: { ...overlays, 'test/kustomization.yaml': 'resources: [../base]' }, edit: 'base/cart.yaml' },

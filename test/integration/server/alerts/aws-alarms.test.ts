@@ -324,6 +324,19 @@ test.for([
   expect(body).toMatchObject({ items: [{ missing: warnings.map((pattern) => expect.stringMatching(pattern)) }] });
 });
 
+test.for([
+  ['ManagedBy', 'Terraform', { tool: 'terraform' }],
+  ['aws:cloudformation:stack-name', 'Shop', { tool: 'cloudformation', stack: 'Shop' }],
+  ['Terraform', 'false', undefined],
+] as const)('the request names what deploys an instance with the tag %s=%s', async ([Key, Value, deployer]) => {
+  const database = createDatabase();
+  Object.assign(database.instance, { TagList: { Tag: { Key, Value } } });
+  const server = await start(database);
+  const request = await server.until('a request', () => findPendingApproval(server));
+  const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+  expect((body as ApprovalDetails).plan.overwrittenBy?.[0]?.deployer).toEqual(deployer);
+});
+
 test('without an executor role, a fix is suggested with the action that it needs', async () => {
   const server = await start(createDatabase(), { actions: [] });
   const request = await server.until('a suggestion', () => findPendingApproval(server));

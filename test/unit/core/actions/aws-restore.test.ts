@@ -240,7 +240,7 @@ describe('the update of a stack', () => {
       },
     ]);
     expect(plan.diff).toContain('+aliases[live].version: (new)');
-    expect(plan.solution).toMatch(/Version 2 is deleted.*does not update stack Shop/);
+    expect(plan.solution).toMatch(/Version 2 is deleted/);
     expect(plan.notes).toBeUndefined();
   });
 

@@ -420,7 +420,7 @@ describe('a release', () => {
     expect(fixes).toEqual([expect.stringMatching(/the variable MAX_CLIENTS and the arguments/)]);
   });
 
-  it('tells the approver its reason, what stays, and how to undo it at the source', () => {
+  it('tells the approver its reason and what stays', () => {
     const objects = structuredClone(broken.objects);
     const { metadata } = find(objects, 'Deployment', 'prices');
     metadata.annotations = {
@@ -449,7 +449,8 @@ describe('a release', () => {
     ]);
     expect(plan && formatPlan({ plan }).split('\n').at(-1)).toContain('Stated reason');
     expect(JSON.stringify(plan && listNotices({ plan, kind: 'confirmation' }))).not.toContain('Reject');
-    expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
+    // Helm's rollback would do more than the plan.
+    expect(plan?.reverses?.isLatestRelease).toBeUndefined();
   });
 
   it.each([

@@ -408,20 +408,9 @@ test.for<[string, Parts, object]>([
     },
   ],
   [
-    'a reverted release, whose command would change the target without an approval',
-    {
-      ...recovered,
-      proposal: {
-        plan: {
-          title: 'Revert',
-          rootCause: 'a bad release',
-          action: { id: 'change.revert' },
-          reverses: { command: 'helm rollback cart 41' },
-          steps: [{ type: 'kubernetes.patch', ref: { namespace: 'shop' }, changes: [{ path: '/data/url' }] }],
-        },
-      },
-    },
-    { next: { text: expect.stringMatching(/^Undo the release at its source [^.\d]+\.$/), commands: [] } },
+    'a fix that its source does not have',
+    { ...recovered, facts: { temporaryChanges: [{ proposal: 'p' }] } },
+    { next: { text: 'The fix is temporary until its source has it.', commands: [] } },
   ],
   [
     'an approval whose request cannot be read',

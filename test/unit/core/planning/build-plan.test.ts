@@ -222,14 +222,14 @@ describe('buildPlan', () => {
     );
   });
 
-  test('allows a Helm-managed workload with a warning', () => {
+  test('allows a Helm-managed workload', () => {
     const helm = {
       labels: { 'app.kubernetes.io/managed-by': 'Helm' },
       annotations: { 'meta.helm.sh/release-name': 'shop' },
     };
     const plan = expectPlan(outOfMemory(), { objects: [deployment(undefined, helm)] });
     expect(plan.basis).toContain('managed by Helm (release shop)');
-    expect(plan.solution).toContain('the next release will revert it');
+    expect(plan.steps).toMatchObject([{ type: 'kubernetes.patch' }]);
   });
 
   test.each([

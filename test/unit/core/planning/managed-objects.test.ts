@@ -58,24 +58,6 @@ function restart(object: KubeObject): Write[] {
 const adapt = (...writes: Write[]) =>
   adaptToManagers({ solution: '', steps: toSteps({ writes }, 'history') } as Plan, writes);
 
-test.each<[string, Write[], RegExp]>([
-  ['a usual value', [patch(workload(helm), memory(0), ...generated)], /set resources.limits.memory=1Gi\.$/],
-  ['only generated fields', [patch(workload(helm), ...generated)], /the next release will set them again\.$/],
-  ['a ConfigMap and a restart', [editConfig(helm), ...restart(workload(helm))], /what sets data.mode\.$/],
-  ['a sidecar', [patch(workload(helm), memory(1))], /it\. Look in the chart for what sets \S+\[proxy]/],
-  ['a variable', [patch(workload(helm), [inContainer(0, 'env', '0', 'value'), 'CET'])], /it\. Look in .*env\[TZ]/],
-])('Helm advice for %s names only what can be set', (_, writes, advice) => {
-  const { solution } = adapt(...writes);
-  expect(solution).toMatch(advice);
-  expect(solution).not.toMatch(/checksum|metadata/);
-});
-
-test('a Helm release is named once, and the values of each object after it', () => {
-  const { solution } = adapt(editConfig(helm), patch(workload(helm), memory(0)));
-  expect(solution.match(/managed by Helm/g)).toHaveLength(1);
-  expect(solution).toMatch(/settings, Deployment cart are managed.*settings: .*data.mode.*cart: .*memory=1Gi/);
-});
-
 const checksum = { 'checksum/config': 'cccccccccccc' };
 const implied = { type: 'git.change', changes: [] };
 const direct = { type: 'kubernetes.patch' };

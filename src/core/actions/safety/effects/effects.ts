@@ -84,6 +84,9 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
       return 'after' in direct.change
         ? toEdits(compareSides([{ ...direct.change, path: ['spec', 'resources', 'limits', 'memory'] }]))
         : [toEffect('restart')];
+    // It repeats the effects of other steps. Its further effects are checked when its edit is found.
+    case 'git.keep':
+      return [];
     case 'runbook.step':
     case 'command':
       return direct.effect === 'read_only' ? [] : [toEffect('opaque')];

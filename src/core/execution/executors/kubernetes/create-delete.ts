@@ -8,16 +8,17 @@ import {
   listGeneratedKinds,
 } from '../../../../contracts/kubernetes/dependents.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
-import { hasRollback } from '../../../../contracts/remediation/step.ts';
+import { hasRollback, isRecreation } from '../../../../contracts/remediation/step.ts';
 import { findDeletionObstacle } from '../../../actions/objects/deletion.ts';
 import { templateKinds } from '../../../actions/workloads/workload.ts';
 import { getManifest } from '../../../evidence/changes/desired-state.ts';
 import { dryRunPod } from '../../../planning/dry-run.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
-import type { DryRunContext, ExecutionContext, Executor, StepDryRun } from '../executor.ts';
+import type { DryRunContext, ExecutionContext, Executor, StepDryRun, StepResult } from '../executor.ts';
 import type { ClusterWriter } from './client.ts';
 import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution, readObject } from './client.ts';
+import { releaseFields } from './release-fields.ts';
 import { listGenerated, removeObject, toInstance } from './removal.ts';
 
 /** Creates an object, and deletes it on rollback unless it has been edited. */
@@ -59,17 +60,19 @@ export const createExecutor: Executor<CreateStep> = {
   },
 
   async execute(step, context) {
-    const { cluster, options } = await openForExecution(context);
+    const writer = await openForExecution(context);
+    const { cluster, options } = writer;
     const name = formatName(step.ref);
     const existing = await cluster.get(step.ref);
     if (existing !== undefined && !isCreatedByPlan(existing, context))
       return { outcome: 'refused', message: `another client has already created ${name}` };
     const object = existing ?? (await cluster.create(buildObject(step, context), options)).object;
-    return {
+    const result: StepResult = {
       outcome: existing === undefined ? 'done' : 'already_done',
       message: `created ${name}`,
       output: { contentHash: hashContent(object) },
     };
+    return isRecreation(step) ? releaseFields(writer, step.ref, result) : result;
   },
 
   async rollBack({ ref }, context) {
@@ -112,12 +115,13 @@ export const deleteExecutor: Executor<DeleteStep> = {
   execute: (step, context) => removeObject(step, context, (object) => findObjection(step, object)),
 
   async rollBack(step, context) {
-    const { cluster, options } = await openForExecution(context);
+    const writer = await openForExecution(context);
+    const { cluster, options } = writer;
     const name = formatName(step.ref);
     const existing = await cluster.get(step.ref);
     if (existing === undefined) {
       await cluster.create(buildObject(step, context), options);
-      return { outcome: 'done', message: `created ${name} again` };
+      return releaseFields(writer, step.ref, { outcome: 'done', message: `created ${name} again` });
     }
     if (existing.metadata.deletionTimestamp) {
       const outcome = listFinalizers(existing).length > 0 ? 'refused' : 'pending';

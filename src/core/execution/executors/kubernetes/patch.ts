@@ -4,6 +4,7 @@ import { parseInstant, secondsBetween } from '../../../../contracts/common/time.
 import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { ownsClaims } from '../../../../contracts/kubernetes/dependents.ts';
+import { findApplier } from '../../../../contracts/kubernetes/field-managers.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
@@ -39,7 +40,7 @@ import {
   openForExecution,
   readObject,
 } from './client.ts';
-import { isAppliedByHelm, returnFieldsToHelm } from './helm-ownership.ts';
+import { releaseFields } from './release-fields.ts';
 
 /** Applies guarded JSON Patches. After a lost response, the live object shows whether the patch arrived. */
 export const patchExecutor: Executor<PatchStep> = {
@@ -144,9 +145,8 @@ async function applyPatch(
     { ...writer, before, attempt: context.attempt, proposal: context.proposal },
     direction,
   );
-  if (result.outcome === 'refused' || !isAppliedByHelm(before)) return result;
-  const warning = await returnFieldsToHelm(writer, step.ref);
-  return warning === undefined ? result : { ...result, message: `${result.message}; ${warning}`, notice: 'helm' };
+  if (result.outcome === 'refused' || step.effect === 'restart' || findApplier(before) === undefined) return result;
+  return releaseFields(writer, step.ref, result, step.isSwap && step.appliedBy);
 }
 
 async function sendPatch(

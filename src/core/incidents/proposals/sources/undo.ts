@@ -65,7 +65,8 @@ export async function draftUndoProposal(
     { ...options, incident: { ...incident, cluster } },
     { plan, isSimulated: hasSimulationFlag(fix) },
   );
-  return { proposal: await attachSources(ports, proposal, 'request') };
+  const undoesDeclaredFix = fix.plan.steps.some(({ type }) => type === 'git.change');
+  return { proposal: await attachSources(ports, proposal, { caller: 'request', undoesDeclaredFix }) };
 }
 
 /** Builds the plan that undoes a fix from the live objects. What the fix has undone of an earlier one stays undone. */

@@ -1,5 +1,4 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import type { Json } from '../../../../contracts/common/json.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { readField } from '../../source-changes.ts';
@@ -13,9 +12,11 @@ import {
   KustomizationSpec,
   listArgoSources,
   listArgoValueFiles,
+  listOverrideFiles,
   parseSpec,
   type SourceRef,
 } from '../objects.ts';
+import { toHelmValues, toOverrides } from './argo-options.ts';
 import { isExactVersion } from './helm.ts';
 import type { Overrides } from './kustomize.ts';
 import type { Place, RenderSource } from './render.ts';
@@ -97,40 +98,22 @@ function buildApplicationSource({ isEdited }: OwnerContext, owner: KubeObject): 
   const synced = spec.sources.length > 0 ? ['revisions', String(sources.indexOf(source))] : ['revision'];
   const version = pinVersion(source.targetRevision, readField(owner, ['status', 'sync', ...synced]));
   const repository = repoURL.includes('://') ? repoURL : `oci://${repoURL}`;
-  const images = kustomize?.images && { images: kustomize.images.map(parseImageOverride) };
   return {
     from: chart === undefined ? toPlace(source, directory) : { repository, name: chart, version },
     namespace: spec.destination.namespace ?? 'default',
     recursive: source.directory?.recurse === true,
-    overrides: { ...pick(kustomize ?? {}, [...sharedOverrides, 'namespace', 'replicas', 'commonLabels']), ...images },
+    overrides: toOverrides(kustomize),
+    overrideFiles: chart === undefined ? listOverrideFiles(owner).map((name) => requirePath(directory, name)) : [],
     helm: {
       release: helm?.releaseName ?? owner.metadata.name,
       valueFiles,
       skipsMissingFiles: helm?.ignoreMissingValueFiles === true,
-      values: [helm?.valuesObject ? JSON.stringify(helm.valuesObject) : (helm?.values ?? '')],
-      // Argo CD escapes commas, which would start another value.
-      parameters: (helm?.parameters ?? []).map((item) => ({
-        ...item,
-        value: item.value.startsWith('{') ? item.value : item.value.replace(/(?<!\\),/g, '\\,'),
-      })),
+      ...toHelmValues(helm),
     },
     gaps: [
       ...(rendered.length > 1 ? [`Application ${owner.metadata.name} renders several sources`] : []),
       ...(helm?.fileParameters.length ? [`Application ${owner.metadata.name} has file parameters`] : []),
     ],
-  };
-}
-
-/** Reads `old=new:tag`, `name:tag` or `name@digest`. */
-function parseImageOverride(entry: string): Json {
-  const [first = '', second] = entry.split('=');
-  const [reference = '', digest] = (second ?? first).split('@');
-  const [newName = '', newTag] = reference.split(/:(?=[^/]*$)/);
-  return {
-    name: second === undefined ? newName : first,
-    newName,
-    ...(newTag && { newTag }),
-    ...(digest && { digest }),
   };
 }
 

@@ -4,6 +4,7 @@ import { removeCopies } from '../../../../contracts/common/json.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { FieldPath, GitOpsKind, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { findDeployer } from '../../../evidence/cluster/deployer.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import { listConfigMapNames } from '../../../evidence/history/health.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
@@ -176,7 +177,14 @@ async function findLevel(context: ProofContext, owners: OwnerContext, deploys: K
   const release = annotations?.['meta.helm.sh/release-name'] ?? labels?.['app.kubernetes.io/instance'] ?? name;
   const ref = findResourceManager(deploys)?.definedBy;
   if (mapping !== undefined)
-    return { deploys, source: buildMappingSource(mapping, release, ref?.kind === 'HelmRelease') };
+    return {
+      deploys,
+      source: buildMappingSource(
+        mapping,
+        release,
+        ref?.kind === 'HelmRelease' || findDeployer(deploys)?.tool === 'helm',
+      ),
+    };
   const [owner, other] = ref ? await listReferenced(context.cluster, ref) : [];
   if (owner === undefined || other !== undefined)
     throw cannotRender(`the source of ${deploys.kind} ${name} is unknown`);

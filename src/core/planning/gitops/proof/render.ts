@@ -3,6 +3,7 @@ import { RenderCommand } from '../../../../contracts/gitops/rendering.ts';
 import type { SourceMapping } from '../../../../contracts/gitops/repository.ts';
 import type { ChartRef, FileTree } from '../../../platform/ports/git.ts';
 import { parseYaml } from '../sources/yaml.ts';
+import { applyOverrideFiles } from './argo-options.ts';
 import { isChartTest, isDefinition, parseObjects } from './documents.ts';
 import { collectChart, fetchChart, listDependencies } from './helm.ts';
 import { buildKustomizeJob, findKustomization, type Overrides } from './kustomize.ts';
@@ -41,6 +42,8 @@ export interface RenderSource {
   namespace: string;
   recursive?: boolean;
   overrides?: Overrides;
+  /** The files that replace `overrides` and `helm` if they exist. They are read when the source is rendered. */
+  overrideFiles?: string[];
   helm?: {
     release: string;
     /** Flux upgrades a release. Argo CD renders each revision as an installation. */
@@ -56,11 +59,17 @@ export interface RenderSource {
 }
 
 /** Renders a source, and returns the text of each YAML document. */
-export async function renderSource(context: RenderContext, edited: FileTree, source: RenderSource): Promise<string[]> {
-  const { from, overrides = {} } = source;
+export async function renderSource(
+  context: RenderContext,
+  edited: FileTree,
+  declared: RenderSource,
+): Promise<string[]> {
+  const { from } = declared;
   if ('problem' in from) throw cannotRender(from.problem);
   const open = async ({ remote }: Place) => (remote ? context.fetchRepository(remote.url, remote.revision) : edited);
   const [tree, directory] = 'path' in from ? [await open(from), from.path] : [await fetchChart(context, from), ''];
+  const source = applyOverrideFiles(declared, tree, directory);
+  const { overrides = {} } = source;
   const kustomize = async (files: FileTree, path: string, added: Overrides) =>
     splitDocuments(await context.render(await buildKustomizeJob(context, files, path, added)));
   if (findKustomization(tree, directory) && !source.helm?.valueFiles.length && 'path' in from)
@@ -154,7 +163,11 @@ function listManifests(tree: FileTree, directory: string, recursive = false): st
  * Lists the files and directories of the edited repository that a source reads. It does not fail for a source that
  * cannot be rendered, and may list too much.
  */
-export function listInputs(tree: FileTree, { from, helm, recursive, overrides }: RenderSource): Set<string> {
+export function listInputs(tree: FileTree, declared: RenderSource): Set<string> {
+  const [applied] = attempt(() =>
+    'path' in declared.from && !declared.from.remote ? [applyOverrideFiles(declared, tree, declared.from.path)] : [],
+  );
+  const { from, helm, recursive, overrides, overrideFiles = [] } = applied ?? declared;
   const inputs = new Set((helm?.valueFiles ?? []).filter(({ remote }) => !remote).map(({ path }) => path));
   if (!('path' in from) || from.remote) return inputs;
   const visit = (path: string | undefined): void => {
@@ -173,8 +186,13 @@ export function listInputs(tree: FileTree, { from, helm, recursive, overrides }:
   visit(from.path);
   if (!inputs.has(from.path)) for (const path of listManifests(tree, from.path, recursive)) visit(path);
   for (const text of listStrings(overrides ?? {})) visit(findPath(from.path, text));
+  // The directory can hold the override files of other Applications too.
+  for (const path of inputs) if (isOverrideFile(path)) inputs.delete(path);
+  for (const path of overrideFiles) if (tree.files.has(path)) inputs.add(path);
   return inputs;
 }
+
+const isOverrideFile = (path: string): boolean => /(?:^|\/)\.argocd-source[^/]*\.yaml$/.test(path);
 
 /** Whether a file in a chart's directory holds the values of one environment, which Helm reads only on request. */
 export function isValuesFile(path: string, chart: string): boolean {

@@ -7,6 +7,7 @@ import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
 import { diffSource, readField } from '../../source-changes.ts';
+import { listOverrideAttempts } from './argo-overrides.ts';
 import { type Attempt, type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { findDefinition } from './definitions.ts';
 import { editManifests } from './manifests.ts';
@@ -81,7 +82,8 @@ async function listObjectCandidates(checkout: Checkout, edit: SourceEdit): Promi
     return [{ files }];
   };
   const all: CandidateEdit[] = [];
-  for (const attempt of await listAttempts(checkout, edit).catch(refuse))
+  const inOverrides = await listOverrideAttempts(checkout, edit).catch(refuse);
+  for (const attempt of [...inOverrides, ...(await listAttempts(checkout, edit).catch(refuse))])
     all.push(...(await run(attempt).catch(refuse)));
   for (const { apply, ...reverts } of await planRevert(checkout, edit).catch(refuse))
     all.unshift(...(await run(apply).catch(refuse)).map(({ files }) => ({ files, reverts })));

@@ -1,0 +1,31 @@
+import * as z from 'zod';
+
+/** A value on Helm's command line. The name and the value are escaped as `--set` needs it. */
+export const HelmParameter = z.object({ name: z.string(), value: z.string(), forceString: z.boolean().optional() });
+export type HelmParameter = z.infer<typeof HelmParameter>;
+
+/** Formats a parameter as an option of Helm. */
+export const formatHelmParameter = ({ name, value, forceString }: HelmParameter): string =>
+  `--set${forceString ? '-string' : ''}=${name}=${value}`;
+
+/** One version of a published chart, or a directory in a commit of a connected repository. */
+export const HelmChart = z.union([
+  z.strictObject({ repository: z.string(), name: z.string(), version: z.string() }),
+  z.strictObject({ repository: z.string(), commit: z.string(), path: z.string() }),
+]);
+export type HelmChart = z.infer<typeof HelmChart>;
+
+/** A change to a Helm release, which only a user can make. */
+export const HelmChange = z.strictObject({
+  release: z.string(),
+  namespace: z.string(),
+  /** Sets these values and keeps the others. Without it, the release is rolled back. */
+  upgrade: z.strictObject({ chart: HelmChart, parameters: z.array(HelmParameter).min(1) }).optional(),
+});
+export type HelmChange = z.infer<typeof HelmChange>;
+
+/** Says what a change does, as an instruction. */
+export const describeHelmChange = ({ release, upgrade }: HelmChange): string =>
+  upgrade
+    ? `Upgrade Helm release ${release} with ${upgrade.parameters.map(({ name, value }) => `${name}=${value}`).join(', ')}`
+    : `Roll back Helm release ${release}`;
