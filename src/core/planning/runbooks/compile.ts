@@ -142,10 +142,9 @@ async function compileStep(step: RunbookStep, context: Context): Promise<Part[]>
   ];
 }
 
-const markTemporary = (step: PlanStep, temporary: string | undefined): PlanStep => ({
-  ...step,
-  ...(temporary && { temporary }),
-});
+/** An unmarked step keeps its identity, by which the consistency check finds its call. */
+const markTemporary = (step: PlanStep, temporary: string | undefined): PlanStep =>
+  temporary ? { ...step, temporary } : step;
 
 const buildPause = (title: string, definition: RunbookStep, preview: string, { target }: Context): PlanStep => ({
   type: 'runbook.step',
