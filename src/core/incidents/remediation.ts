@@ -2,7 +2,12 @@ import * as z from 'zod';
 import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Confirmation, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import {
+  type Confirmation,
+  isFailedCommand,
+  type Proposal,
+  type Remediation,
+} from '../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../contracts/remediation/verification.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -68,7 +73,9 @@ export async function loadVerifications(
   const ids = operations.map(({ proposal, direction }) =>
     direction === 'rollback' ? getRollbackId(proposal) : proposal,
   );
-  for (const id of new Set(ids)) {
+  // A plan whose command has failed has only a baseline, and is never measured.
+  const failed = operations.filter(isFailedCommand).map(({ proposal }) => proposal);
+  for (const id of new Set(ids).difference(new Set(failed))) {
     const key = keys.verification(incident.tenant, incident.id, id);
     const stored = await loadItem(store, schemas.verification, key).catch(skipUnreadable);
     if (stored) verifications.set(id, stored.value);

@@ -324,7 +324,7 @@ describe('a command that has failed', { tags: ['slow'] }, () => {
     expect(operations).toMatchObject([
       { outcome: 'failed', output: { exitStatus: 1, log: 'executable file not found' } },
     ]);
-    expect(verifications?.[request.proposal]?.checks).toBe(0);
+    expect([verifications, server.listEvents('verification_completed')]).toEqual([{}, []]);
     expect((await getRequest(server, formatApprovalName(request))).steps).toMatchObject([{ hasRun: false }]);
     await expectNoCredit(server, request);
   });
