@@ -8,6 +8,7 @@ import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts'
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import { classifyError } from '../diagnosis/causes/services/causes.ts';
 import { maskText } from '../platform/common/masking.ts';
+import { toServiceName } from '../platform/common/service-names.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type Prober, type ServiceTurn, sendInTurn } from '../platform/ports/probes.ts';
 import { loadCommandGuard } from '../policy/command-guard/guard.ts';
@@ -20,7 +21,6 @@ import {
   evaluateHttp,
   evaluatePage,
 } from './evaluate.ts';
-import { toServiceName } from '../platform/common/service-names.ts';
 
 /** A certificate that expires sooner counts as degraded, unless its probe has `minDays`. */
 const certificateMinDays = 14;

@@ -6,6 +6,7 @@ import { type ConnectionTest, getBaseUrl } from '../../contracts/connectors/conn
 import type { ConnectorRequest } from '../../contracts/connectors/request.ts';
 import type { BulkheadPortName, StepId } from '../../contracts/deployment/wiring.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
+import { toServiceName } from '../../core/platform/common/service-names.ts';
 import type { ReadPriority } from '../../core/platform/ports/aws.ts';
 import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
@@ -13,7 +14,6 @@ import type { Caller, Ports } from '../../core/platform/ports/ports.ts';
 import { deriveId } from '../../core/platform/store/hash.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { runInTurn } from '../../core/platform/store/turns.ts';
-import { toServiceName } from '../../core/platform/common/service-names.ts';
 import { type BulkheadLimits, Circuit, defaultBulkheadLimits, type Target, type TargetCall } from './circuit.ts';
 import { type Turnstile, takeServiceTurn, takeSourceTurn } from './load.ts';
 import { TurnQueue } from './turn-queue.ts';

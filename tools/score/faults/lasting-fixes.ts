@@ -1,6 +1,7 @@
 // Measures whether a fix outlasts the team's next deployment, and how soon and how truly it got its final verdict.
 import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
+import { ownRequestsId } from '../../../src/contracts/remediation/verification.ts';
 import { formatShare, formatSpread, getSpread } from '../verification.ts';
 import { isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import type { Installation } from './installation.ts';
@@ -45,7 +46,7 @@ const Measured = z.object({ indicators: z.array(z.object({ id: z.string() })) })
 
 /** Whether a stored verification counted Mendgate's own requests, which it does only if nothing else can give the verdict as soon. */
 export const restsOnOwnRequests = (record: unknown): boolean =>
-  Measured.safeParse(record).data?.indicators.some(({ id }) => id === 'own requests') ?? false;
+  Measured.safeParse(record).data?.indicators.some(({ id }) => id === ownRequestsId) ?? false;
 
 /** What the summary needs of a trial. */
 interface ScoredTrial {

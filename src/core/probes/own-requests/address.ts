@@ -5,11 +5,11 @@ import { listProbes, type Probe } from '../../../contracts/probes/manifest.ts';
 import type { RequestAddress } from '../../../contracts/probes/own-requests.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { findLiteralCredential } from '../../platform/common/redaction.ts';
+import { getTargetName } from '../../platform/common/service-names.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { getTargetName } from '../../platform/common/service-names.ts';
 import { listManifests } from '../services/manifests.ts';
 
 /** Lists the probes that the `probes.verify` setting has for a plan's target. */

@@ -8,6 +8,7 @@ import {
   requestTimeoutMs,
   type SentRequests,
 } from '../../../contracts/probes/own-requests.ts';
+import { toServiceName } from '../../platform/common/service-names.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { sendInTurn } from '../../platform/ports/probes.ts';
 import type { Key, Store } from '../../platform/ports/storage.ts';
@@ -16,7 +17,6 @@ import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../../policy/kill-switch.ts';
-import { toServiceName } from '../../platform/common/service-names.ts';
 
 /** A batch has one request for each second since the one before, up to this many. Earlier seconds were not observed. */
 export const maxBatchSeconds = 15;

@@ -5,13 +5,18 @@ import * as z from 'zod';
 import type { Probe } from '../../../../contracts/probes/manifest.ts';
 import type { RequestAddress, RequestBatch, RequestResult } from '../../../../contracts/probes/own-requests.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import type { Indicator, Measurement, Verification } from '../../../../contracts/remediation/verification.ts';
+import {
+  type Indicator,
+  type Measurement,
+  ownRequestsId,
+  type Verification,
+} from '../../../../contracts/remediation/verification.ts';
 import { toAddress } from '../../../probes/own-requests/address.ts';
 import { keptSeconds, loadBatches, sendDueRequests } from '../../../probes/own-requests/send.ts';
 import { listCourses } from '../course.ts';
-import { getRemainingSeconds, listRunsToConfirm } from '../rule.ts';
+import { listRunsToConfirm } from '../rule.ts';
 import { hasUnusualFailures, measureRequests, type RequestCount, slotSeconds } from '../slots.ts';
-import { isBad, isConclusive, roundTime, selectBefore, sumFailures, sumTotals } from '../timeline.ts';
+import { isBad, isConclusive, roundTime, selectBefore, sumFailures, sumSeconds, sumTotals } from '../timeline.ts';
 import { isKubeletPath } from './health-checks.ts';
 import {
   assertClockAfterStart,
@@ -23,7 +28,6 @@ import {
   toElapsed,
 } from './round.ts';
 
-const id = 'own requests';
 /** A load balancer takes a moment to send requests to new pods. */
 export const probeLagSeconds = 30;
 /**
@@ -46,19 +50,20 @@ function isMeasuredByOthers(evidence: Pick<Round, 'indicators' | 'rollout' | 'el
   const { settings } = evidence;
   // A check is a request of Mendgate's too, and an alert resolves late.
   const others = listCourses(evidence).filter(
-    ({ indicator: { id: other, kind, relation }, now }) =>
-      other !== id && ['requests', 'metric'].includes(kind) && relation === 'affected' && now !== 'unknown',
+    ({ indicator: { id, kind, relation }, now }) =>
+      id !== ownRequestsId && ['requests', 'metric'].includes(kind) && relation === 'affected' && now !== 'unknown',
   );
-  return listRunsToConfirm(others, settings).some((run) => {
-    const { indicator, before } = run.course;
-    const isClear = indicator.kind !== 'requests' || hasUnusualFailures(sumRequests(before), 0);
-    return (
-      isClear && getRemainingSeconds(run) <= Math.max(run.requiredSeconds, windows * settings.stabilityWindowSeconds)
-    );
+  return listRunsToConfirm(others, settings).some(({ course, requiredSeconds, requiredRequests }) => {
+    const { indicator, before, after } = course;
+    if (indicator.kind !== 'requests') return true;
+    // The traffic before the fix stands in until enough has been counted since.
+    const counted = after.filter(({ total }) => total !== undefined);
+    const traffic = sumSeconds(counted) >= settings.stabilityWindowSeconds ? counted : before;
+    const trafficSeconds = (requiredRequests * sumSeconds(traffic)) / sumTotals(traffic);
+    const isClear = hasUnusualFailures({ total: sumTotals(before), failed: sumFailures(before) }, 0);
+    return isClear && trafficSeconds <= Math.max(requiredSeconds, windows * settings.stabilityWindowSeconds);
   });
 }
-
-const sumRequests = (slots: Measurement[]) => ({ total: sumTotals(slots), failed: sumFailures(slots) });
 
 /** Sends the requests that are due between two checks of a fix. */
 export async function sendRequestsBetweenChecks(
@@ -76,7 +81,7 @@ export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   const { address, target: resource } = proposal.plan;
   if (address === undefined || round.isReplayed || isMeasuredByOthers(round)) return [];
   assertClockAfterStart(round);
-  const previous = findIndicator(round, id);
+  const previous = findIndicator(round, ownRequestsId);
   const silentSeconds = round.elapsedSeconds - (previous?.measurements.at(-1)?.to ?? Infinity);
   const maxWaitSeconds = silentSeconds >= starvation.afterSeconds ? starvation.maxWaitSeconds : 0;
   const refusal = await sendDueRequests(ports, proposal.tenant, address, now, maxWaitSeconds);
@@ -92,7 +97,15 @@ export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   if (problem === undefined ? measured.length === 0 : !isMissed) return [];
 
   const name = `Mendgate's requests to ${address.url}`;
-  const definition: Definition = { id, name, resource, kind: 'requests', lagSeconds: probeLagSeconds, windows, state };
+  const definition: Definition = {
+    id: ownRequestsId,
+    name,
+    resource,
+    kind: 'requests',
+    lagSeconds: probeLagSeconds,
+    windows,
+    state,
+  };
   if (!(await isKubeletPath(round, address.url))) definition.isWork = true;
   if (problem !== undefined)
     return [recordSample(round, definition, { is: 'unknown', message: `${name} cannot be sent (${problem})` })];
@@ -126,7 +139,7 @@ const isTelling = ({ hasSucceeded }: State, batches: readonly RequestBatch[]): b
 export function coversProbe(round: Round, probe: Probe): boolean {
   const { address } = round.proposal.plan;
   if (address === undefined || toAddress(probe, 'probe')?.url !== address.url || 'contains' in probe) return false;
-  const indicator = findIndicator(round, id);
+  const indicator = findIndicator(round, ownRequestsId);
   // A service that hangs must not delay the fix twice.
   if (indicator === undefined) return round.isBeforeFix && round.settings.sendRequests !== false;
   return readState(indicator).isRedirected !== true;

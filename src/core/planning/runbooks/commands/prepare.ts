@@ -5,10 +5,10 @@ import type { RunbookCommand } from '../../../../contracts/runbooks/definition.t
 import { getIncidentScope } from '../../../../contracts/tenancy/project.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
+import { getTargetName, toServiceName } from '../../../platform/common/service-names.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { sendInTurn } from '../../../platform/ports/probes.ts';
 import { loadCommandGuard } from '../../../policy/command-guard/guard.ts';
-import { getTargetName, toServiceName } from '../../../platform/common/service-names.ts';
 import { defaultTimeoutSeconds } from '../compile.ts';
 import { createResolver, createRunbookError, type Variables } from '../template.ts';
 import { assertPermitted, renderCommand } from './render.ts';
