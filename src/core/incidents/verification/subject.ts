@@ -1,7 +1,7 @@
 // Finds what a remediation's verification loop measures, from stored records alone.
 
-import { getRollbackId, isVerdictWatched, type Verification } from '../../../contracts/remediation/verification.ts';
 import { awaitsOtherFault, type Proposal } from '../../../contracts/remediation/remediation.ts';
+import { getRollbackId, isVerdictWatched, type Verification } from '../../../contracts/remediation/verification.ts';
 import { invertPlan } from '../../execution/inverse.ts';
 import type { Subject } from '../../execution/verification/conclude.ts';
 import type { Store } from '../../platform/ports/storage.ts';

@@ -6,9 +6,9 @@ import type { RecoverySettings } from '../../../../src/contracts/config/settings
 import { maxRoundsPerExecution } from '../../../../src/core/execution/verification/schedule.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { verifyRecovery } from '../../../../src/core/steps/verify-recovery.ts';
+import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
-import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 
 /** Applies the demo's memory fix. Half of the requests to its caller fail until then, and during each outage. */
 async function applyFix(recovery: Partial<RecoverySettings> = {}) {
@@ -38,7 +38,9 @@ async function applyFix(recovery: Partial<RecoverySettings> = {}) {
     ...server,
     id: incident,
     remediation: request.remediation,
-    endOutage: () => outages.forEach((outage) => Object.assign(outage, { to: Math.min(outage.to, getSecond()) })),
+    endOutage() {
+      for (const outage of outages) outage.to = Math.min(outage.to, getSecond());
+    },
     startOutageAt: (at: string) => outages.push({ from: toMillis(at) / 1000, to: Infinity }),
     reachOutcome: (outcome: string) =>
       server.until(outcome, async () => ((await findOutcome())?.outcome === outcome ? true : undefined)),

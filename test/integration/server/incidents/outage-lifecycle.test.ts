@@ -223,8 +223,9 @@ describe('a recurrence', () => {
     await server.breakCart('200Mi', '128Mi');
     await server.fire(again);
     expect(listLimits(await server.decideAll('approved'))).toEqual(['256Mi']);
-    const { remediations, incident } = await server.details((await server.incident()).id);
+    const { remediations, incident, verifications = {} } = await server.details((await server.incident()).id);
     expect(incident).toMatchObject({ id, status: 'looks_healthy' });
+    expect(Object.values(verifications).map(({ verdict }) => verdict)).toEqual(['still_failing', 'looks_healthy']);
     expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['looks_healthy', 'recurred']);
     expect((await server.get('strategies')).items).toMatchObject([{ counts: { successes: 1, recurrences: 1 } }]);
   });

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { addSeconds, type Instant } from '../../../../src/contracts/common/time.ts';
 import { RecoverySettings, WorkflowSettings } from '../../../../src/contracts/config/settings.ts';
-import { getPollDelay } from '../../../../src/core/execution/operations.ts';
 import { getWatchDelay } from '../../../../src/core/approvals/follow-ups.ts';
+import { getPollDelay } from '../../../../src/core/execution/operations.ts';
 import { maxRoundsPerExecution } from '../../../../src/core/execution/verification/schedule.ts';
 import remediation from '../../../../statemachines/remediation.asl.json' with { type: 'json' };
 
