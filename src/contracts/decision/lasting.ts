@@ -4,6 +4,7 @@ import { renderHelmChange } from '../commands/helm.ts';
 import { getCommandLocation } from '../commands/location.ts';
 import { formatKind } from '../common/resource.ts';
 import { capitalize } from '../common/text.ts';
+import { toSentence } from '../common/text.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { type Deployer, nameDeployer, type Overwrite, type UndeclaredStep } from '../remediation/deployer.ts';
 import { listAllSteps, type Plan } from '../remediation/plan.ts';
@@ -29,7 +30,9 @@ export function describeLasting(plan: Plan): Entry[] {
     `Once the fix has helped, Mendgate opens a pull request. Merge it, or ${nameNextRun(deployer)} can undo the fix.`;
   const inRelease = plan.steps.some((step) => step.type === 'git.change' && step.helm);
   const releaseNote = 'The release keeps the fix. If a pipeline deploys it from files, change those too.';
+  const stopgaps = new Set(plan.steps.flatMap((step) => (step.temporary ? toSentence(step.temporary) : [])));
   return [
+    ...toEntries('Only a stopgap', [...stopgaps], { level: 'info' }),
     ...toEntries(
       'Temporary fix',
       temporary.map((overwrite) => describeTemporary(plan, overwrite)),

@@ -1,11 +1,14 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
+import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { listRisks } from '../../../../src/contracts/decision/risks.ts';
 import { shortenIncidentId } from '../../../../src/contracts/incidents/overview.ts';
 import type { TemporaryChange } from '../../../../src/contracts/remediation/temporary-change.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { recordDemoChanges } from '../../../../src/runtime/local/demo/run.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
@@ -173,6 +176,27 @@ describe('a stopgap', () => {
     isDown = false;
     await pass(server, 900);
     expect(await findEnd(server)).toMatchObject({ type: 'changed' });
+  });
+
+  test("that a runbook's action makes is announced in the request, and can be undone by Mendgate", async () => {
+    const server = await startRunbookServer({ scenario: 'demo-healthy' });
+    await server.activate(`name: pin
+title: Pin the tax table
+match: { alerts: [TaxTable] }
+steps:
+  - name: Pin edition 416
+    uses: workload.set-env
+    with: { container: app, name: TAX_TABLE, value: '416' }
+    temporary: Restore latest after the correction
+`);
+    await server.alert('TaxTable', { namespace: 'shop', deployment: 'cart' });
+    const request = await server.call('GET', `approvals/${formatApprovalName(await server.nextRequest())}`);
+    expect(listRisks(ApprovalDetails.parse(request))).toContainEqual(
+      expect.objectContaining({ label: 'Only a stopgap', lines: ['Restore latest after the correction.'] }),
+    );
+    await approveNext(server);
+    const fields = [{ after: { name: 'TAX_TABLE', value: '416' } }];
+    expect(await untilListed(server)).toMatchObject({ resource: cart, fields, isUndoable: true });
   });
 
   test('that a runbook declares only mitigates, and is listed until a user reports its undo', async () => {
