@@ -114,7 +114,7 @@ async function isCartReady(cluster: Cluster): Promise<boolean> {
 test('a short overload does not bring a faulty release back', async () => {
   const { workloads, ...rest } = scenarios['demo-revision'];
   const spec = { strategy: { type: 'Recreate' } };
-  const overload = (second: number) => (second >= 25 && second < 55 ? 504 : 200);
+  const overload = (second: number) => (second >= 25 && second < 55 ? 503 : 200);
   const day = await runDay(300, {
     scenario: { ...rest, workloads: workloads.map((workload) => ({ ...workload, spec })) },
     statuses: {
