@@ -42,22 +42,21 @@ import {
 } from './operations.ts';
 
 /** There is more to do: call again after the delay. */
-export type Continuation = { verdict: 'continue'; waitSeconds: number };
+export type Continuation = { branch: 'continue'; waitSeconds: number };
 
 /**
  * How an execution ended. `partial` needs a rollback; `refused` and `stopped` changed nothing. `failed`: a user's command
  * has failed, and no other step can be undone.
  */
 export type ExecutionEnd = {
-  verdict: 'done' | 'partial' | 'failed' | 'refused' | 'stopped';
+  branch: 'done' | 'partial' | 'failed' | 'refused' | 'stopped';
   message: string;
   done: number;
 };
 
 /** A running plan needs an answer. After an interruption, the answer replaces the plan's approval. */
 export type Question =
-  | { verdict: 'confirm'; confirmation: Confirmation }
-  | { verdict: 'interrupted'; question: Omit<Confirmation, 'topic'> };
+  { branch: 'confirm'; confirmation: Confirmation } | { branch: 'interrupted'; question: Omit<Confirmation, 'topic'> };
 
 /**
  * Starts or polls the first unfinished step of a plan.
@@ -73,19 +72,19 @@ export async function executeNextStep(
 ): Promise<Continuation | ExecutionEnd | Question> {
   const { store } = ports;
   const records = await loadOperations(store, proposal, 'forward');
-  const finished: ExecutionEnd = { verdict: 'done', message: 'all steps were executed', done: records.length };
+  const finished: ExecutionEnd = { branch: 'done', message: 'all steps were executed', done: records.length };
   const index = records.findIndex((record) => !hasSucceeded(record));
   if (index === -1) return finished;
   const failed = records.find(isFailedCommand);
   if (failed) {
     const canUndo = proposal.plan.steps.some((step, at) => hasRollback(step) && mayHaveChanged(records[at]));
     const message = `the command of ${formatStep(failed)} exited with status ${failed.output.exitStatus}`;
-    return { verdict: canUndo ? 'partial' : 'failed', message, done: index };
+    return { branch: canUndo ? 'partial' : 'failed', message, done: index };
   }
   const missed = isUserStep(proposal.plan.steps[index]) && records[index];
   if (missed)
     return {
-      verdict: index > 0 ? 'partial' : 'refused',
+      branch: index > 0 ? 'partial' : 'refused',
       message: `${formatStep(missed)} did not run: ${missed.message}`,
       done: index,
     };
@@ -93,20 +92,20 @@ export async function executeNextStep(
     ({ effect }, at) => effect !== 'read_only' && mayHaveChanged(records[at]),
   );
   if (lapse?.isFinal && !hasChanges)
-    return { verdict: index > 0 ? 'partial' : 'refused', message: lapse.message, done: index };
+    return { branch: index > 0 ? 'partial' : 'refused', message: lapse.message, done: index };
   if (lapse !== undefined)
     return records.some(mayHaveChanged)
-      ? { verdict: 'interrupted', question: askToContinue(proposal, index, lapse) }
-      : { verdict: 'stopped', message: lapse.message, done: index };
-  if (freeze !== undefined && !hasChanges) return { verdict: 'refused', message: freeze, done: index };
+      ? { branch: 'interrupted', question: askToContinue(proposal, index, lapse) }
+      : { branch: 'stopped', message: lapse.message, done: index };
+  if (freeze !== undefined && !hasChanges) return { branch: 'refused', message: freeze, done: index };
 
   if (isUserStep(proposal.plan.steps[index])) return pauseForUser({ ports, proposal, index, now });
 
   const obstacle = records[index] === undefined ? await findObstacle({ ports, proposal, index, now }) : undefined;
-  if (typeof obstacle === 'object') return { verdict: 'confirm', confirmation: obstacle };
+  if (typeof obstacle === 'object') return { branch: 'confirm', confirmation: obstacle };
   if (obstacle !== undefined)
     return {
-      verdict: index > 0 ? 'partial' : 'refused',
+      branch: index > 0 ? 'partial' : 'refused',
       message: `step ${index + 1} cannot start: ${obstacle}`,
       done: index,
     };
@@ -116,13 +115,13 @@ export async function executeNextStep(
   if (record.outcome === 'started') {
     const confirmation = askForResult(record);
     const user = await findConfirmer(store, proposal, confirmation);
-    if (user === undefined) return { verdict: 'confirm', confirmation };
+    if (user === undefined) return { branch: 'confirm', confirmation };
     record = await recordResult(store, operation, { outcome: 'done', message: `confirmed by ${user}` }, now);
   }
   if (hasSucceeded(record) && index === records.length - 1) return finished;
   if (hasSucceeded(record) || record.outcome === 'pending') return continueAfter(record, now);
   return {
-    verdict: index > 0 || mayHaveChanged(record) ? 'partial' : 'refused',
+    branch: index > 0 || mayHaveChanged(record) ? 'partial' : 'refused',
     message: `${formatStep(record)} failed: ${record.message}`,
     done: index,
   };
@@ -146,14 +145,14 @@ async function pauseForUser(context: DryRunContext): Promise<Continuation | Ques
       approved: { label: reportLabel, next: 'execute' },
       ...stopChoices,
     };
-    return { verdict: 'confirm', confirmation };
+    return { branch: 'confirm', confirmation };
   }
   const message = skippers ? `skipped by ${skippers.join(', ')}` : 'its condition is false';
   await commit(ports.store, { tenant, incident, receipt: `skipped#${proposal.id}#${index}` }, async () => ({
     output: null,
     ...buildResult({ proposal, index, direction: 'forward' }, { outcome: 'not_needed', message }, 'execute-plan', now),
   }));
-  return { verdict: 'continue', waitSeconds: 0 };
+  return { branch: 'continue', waitSeconds: 0 };
 }
 
 const reportLabel = 'I ran it';
@@ -193,10 +192,10 @@ const askForResult = (record: OperationRecord): Confirmation => ({
 });
 
 /** How a rollback ended. `undone` has the record of each reverted step, in the order in which they ran. */
-export type RollbackEnd = { verdict: 'ended'; undone: OperationRecord[]; problem?: string };
+export type RollbackEnd = { branch: 'ended'; undone: OperationRecord[]; problem?: string };
 
 /** The next steps to undo were run by a user, or are commands of a model. Mendgate never undoes those itself. */
-type UndoRequest = { verdict: 'ask_user'; confirmation: Omit<Confirmation, 'message'> };
+type UndoRequest = { branch: 'ask_user'; confirmation: Omit<Confirmation, 'message'> };
 
 /**
  * Starts or polls the rollback of the next step that is still in effect, skipping steps that have none. It ends at the
@@ -206,8 +205,8 @@ export async function rollBackNextStep(
   ports: ExecutorPorts,
   proposal: Proposal,
   now: Instant,
-): Promise<Continuation | RollbackEnd | UndoRequest | { verdict: 'interrupted'; lapse: Lapse }> {
-  const end: RollbackEnd = { verdict: 'ended', undone: [] };
+): Promise<Continuation | RollbackEnd | UndoRequest | { branch: 'interrupted'; lapse: Lapse }> {
+  const end: RollbackEnd = { branch: 'ended', undone: [] };
   // A call that timed out must not start a restart while the steps before it are being rolled back.
   for (const [index, step] of proposal.plan.steps.entries())
     if (step.rollBackLast) await cancelOperation(ports.store, { proposal, index, direction: 'forward' }, now);
@@ -219,9 +218,9 @@ export async function rollBackNextStep(
     if (record === undefined && isUndoneByUser(step)) return askToUndo(ports.store, proposal, index);
     if (record?.completedAt === undefined) {
       const lapse = await findRollbackLapse(ports, proposal, now);
-      if (lapse !== undefined) return { verdict: 'interrupted', lapse };
+      if (lapse !== undefined) return { branch: 'interrupted', lapse };
       if (!(await retakeLocks(ports.store, proposal)))
-        return { verdict: 'continue', waitSeconds: getPollDelay(proposal.stopRequest?.at ?? forward.startedAt, now) };
+        return { branch: 'continue', waitSeconds: getPollDelay(proposal.stopRequest?.at ?? forward.startedAt, now) };
       return continueAfter(await executeOperation(ports, operation, now), now);
     }
     if (!hasSucceeded(record)) return { ...end, problem: `rollback failed: ${record.message}` };
@@ -241,7 +240,7 @@ async function askToUndo(store: Store, proposal: Proposal, index: number): Promi
   const positions = takeUserSteps(applied.slice(applied.findIndex(([at]) => at === index))).map(([at]) => at);
   const keep = { label: 'Keep the change', next: 'close' } as const;
   return {
-    verdict: 'ask_user',
+    branch: 'ask_user',
     confirmation: {
       topic: `undo of step ${index}`,
       userSteps: { direction: 'rollback', positions },
@@ -278,7 +277,7 @@ const loadOperations = (store: Store, proposal: Proposal, direction: Operation['
 
 /** Asks for the next call: at once, or after a delay if the operation is pending. */
 export const continueAfter = ({ outcome, startedAt }: OperationRecord, now: Instant): Continuation => ({
-  verdict: 'continue',
+  branch: 'continue',
   waitSeconds: outcome === 'pending' ? getPollDelay(startedAt, now) : 0,
 });
 

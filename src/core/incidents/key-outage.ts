@@ -12,11 +12,11 @@ export async function buildWaitForKey(
   step: StepId,
   input: RemediationInput,
   message: string,
-): Promise<ChangeSet<{ verdict: 'continue'; waitSeconds: number }>> {
+): Promise<ChangeSet<{ branch: 'continue'; waitSeconds: number }>> {
   const { now } = input;
   const context = await loadRemediationContext(store, input);
   const { keyMissingSince, proposal } = context.remediation.value;
-  const output = { verdict: 'continue', waitSeconds: getPollDelay(keyMissingSince ?? now, now) } as const;
+  const output = { branch: 'continue', waitSeconds: getPollDelay(keyMissingSince ?? now, now) } as const;
   if (keyMissingSince !== undefined) return { output };
   const announcement = queueAnnouncement(context.incident.value, deriveId(proposal, step, now), {
     at: now,

@@ -50,7 +50,7 @@ export const InvestigationState = z
     isReviewed: z.boolean().optional(),
     evidence: resultOf({ clusterState: z.string() }),
     llmFeedback: Feedback.optional(),
-    llmTriage: resultOf({ verdict: z.string(), isRunbookFirst: z.literal(true).optional() }),
+    llmTriage: resultOf({ branch: z.string(), isRunbookFirst: z.literal(true).optional() }),
     llmInvestigation: resultOf({
       status: z.string(),
       /** The evidence that the model was asked about, and the ID of its stored answer. */
@@ -77,7 +77,7 @@ export type LlmHandover = z.infer<typeof LlmHandover>;
 
 /** Whether the investigation has found that an LLM is configured. */
 export const hasLlm = ({ llmTriage }: InvestigationState): boolean =>
-  llmTriage !== undefined && llmTriage.result?.verdict !== 'off';
+  llmTriage !== undefined && llmTriage.result?.branch !== 'off';
 
 /** Whether a model is configured, or a recording stands in for one in this incident. */
 export const hasModelFor = ({ models, recording }: Llm, incident: Incident): boolean =>

@@ -49,7 +49,8 @@ async function applyMigrations(record: Draft, steps: readonly Migration[], sourc
     const next: Draft[] = [];
     for (const draft of drafts)
       next.push(...((await migration[draft.type]?.(draft as Draft<never>, context)) ?? [draft]));
-    drafts = next;
+    // An earlier migration has the last word on a record that both add.
+    drafts = next.filter((draft, position) => next.findLastIndex(hasKey(draft)) === position);
   }
   return drafts;
 }

@@ -10,6 +10,6 @@ export const adviseWithLlm = defineStep({
   input: z.strictObject({ ...StepInput.shape, clusterState: z.string() }),
   async run(ports, input) {
     await storeTriage(ports, input);
-    return { verdict: 'done' };
+    return { branch: 'done' };
   },
 });

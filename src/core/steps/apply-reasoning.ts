@@ -65,14 +65,14 @@ function applyResults(ports: ApplyPorts, input: Input) {
   const { llmFeedback } = InvestigationState.parse(input.state);
   // Two visits can share a start time.
   const receipt = `${getStepIdempotencyKey('apply-reasoning', input)}${llmFeedback ? `#${llmFeedback.round}` : ''}`;
-  return commit<{ verdict: 'unhealthy' | 'unchanged' }>(store, { tenant, incident, receipt }, async () => {
+  return commit<{ branch: 'unhealthy' | 'unchanged' }>(store, { tenant, incident, receipt }, async () => {
     const storedIncident = await requireInvestigatedIncident(store, input);
     const { triage, notes: triageNotes } = await readTriage(ports, input);
     const agent = await readInvestigation(ports, input, storedIncident.value);
     const searchNotes = describeFailedState(input, 'knowledge');
     // The note about the investigation already reports an outage.
     const notes = [...searchNotes, ...(isModelUnavailable(agent) ? [] : triageNotes), ...agent.notes];
-    if (!triage && !agent.investigation && notes.length === 0) return { output: { verdict: 'unchanged' } };
+    if (!triage && !agent.investigation && notes.length === 0) return { output: { branch: 'unchanged' } };
 
     const key = keys.reasoning(tenant, incident);
     const stored = await loadItem(store, schemas.reasoning, key);
@@ -95,7 +95,7 @@ function applyResults(ports: ApplyPorts, input: Input) {
       ...notes.map((note) => note.message),
     ].join(' ');
     return {
-      output: { verdict: cause ? 'unhealthy' : 'unchanged' },
+      output: { branch: cause ? 'unhealthy' : 'unchanged' },
       writes: [
         upsertItem(schemas.reasoning, key, stored, reasoning),
         ...(applied ? buildFindingWrites(input, receipt, storedIncident, applied) : []),

@@ -14,12 +14,12 @@ export const closeIncident = defineStep({
     const { tenant, incident, now } = input;
     const origin = fromStep('close-incident', now);
     const receipt = getStepIdempotencyKey('close-incident', input);
-    return commit<{ verdict: 'closed' | 'stale' }>(store, { tenant, incident, receipt }, async () => {
+    return commit<{ branch: 'closed' | 'stale' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
       const { dirty, flapping, reason, triage } = stored.value;
       // A new alert joined and must be investigated first.
-      if (dirty) return { output: { verdict: 'stale' } };
-      const output = { verdict: 'closed' } as const;
+      if (dirty) return { output: { branch: 'stale' } };
+      const output = { branch: 'closed' } as const;
       if (flapping && triage?.actionable) {
         const escalation = await buildEnding(
           store,

@@ -23,7 +23,7 @@ import { trackTemporaryChanges } from '../temporary-changes/track.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /** The workflow's state if the last attempt allowed another. */
-const RetryState = z.object({ learning: z.object({ result: z.object({ verdict: z.literal('retry') }) }) });
+const RetryState = z.object({ learning: z.object({ result: z.object({ branch: z.literal('retry') }) }) });
 const LlmState = z.object({ llm: LlmHandover });
 
 /**
@@ -34,7 +34,7 @@ export const closeRemediation = defineStep({
   id: 'close-remediation',
   name: 'Close remediation',
   input: z.strictObject({ ...RemediationInput.shape, state: z.unknown() }),
-  async run(ports, { state, ...input }): Promise<Continuation | { verdict: 'done' }> {
+  async run(ports, { state, ...input }): Promise<Continuation | { branch: 'done' }> {
     const { store } = ports;
     const { tenant, incident } = input;
     // The notification of a recovery names every fix that contributed, so they get their credit first.
@@ -43,9 +43,9 @@ export const closeRemediation = defineStep({
     // The workflow passes here again after a late verdict, which the verification has already applied to the incident.
     const scope = { tenant, incident, receipt: `close-remediation#${input.remediation}` };
     const proposal = await commit(store, scope, () => buildClosing(ports, input, state));
-    if (proposal === null || describeWorkflowFailure(state) !== undefined) return { verdict: 'done' };
+    if (proposal === null || describeWorkflowFailure(state) !== undefined) return { branch: 'done' };
     const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-    return verification?.value.phase === 'watching' ? { verdict: 'continue', waitSeconds: 1 } : { verdict: 'done' };
+    return verification?.value.phase === 'watching' ? { branch: 'continue', waitSeconds: 1 } : { branch: 'done' };
   },
 });
 

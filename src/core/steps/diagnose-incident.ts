@@ -45,24 +45,24 @@ export const diagnoseIncident = defineStep({
   id: 'diagnose-incident',
   name: 'Diagnose incident',
   input: Input,
-  async run(ports, input): Promise<{ verdict: DiagnosisOutcome }> {
+  async run(ports, input): Promise<{ branch: DiagnosisOutcome }> {
     const { tenant, incident } = input;
     const receipt = getStepIdempotencyKey('diagnose-incident', input);
-    const { verdict, owner } = await commit(ports.store, { tenant, incident, receipt }, () =>
+    const { branch, owner } = await commit(ports.store, { tenant, incident, receipt }, () =>
       prepareDiagnosis(ports, input),
     );
     const isMerged = owner !== null && (await mergeIntoOwner(ports.store, input, owner));
-    return { verdict: isMerged ? 'merged' : verdict };
+    return { branch: isMerged ? 'merged' : branch };
   },
 });
 
 async function prepareDiagnosis(
   { store, objects, settings }: StepPorts<'diagnose-incident'>,
   input: Input,
-): Promise<ChangeSet<{ verdict: DiagnosisOutcome; owner: RootCauseOwner | null }>> {
+): Promise<ChangeSet<{ branch: DiagnosisOutcome; owner: RootCauseOwner | null }>> {
   const { tenant, incident, now } = input;
   const stored = await requireInvestigatedIncident(store, input);
-  if (hasStaleEvidence(stored.value, now)) return { output: { verdict: 'stale', owner: null } };
+  if (hasStaleEvidence(stored.value, now)) return { output: { branch: 'stale', owner: null } };
 
   const evidence = await loadSharedState(objects, input.clusterState);
   const queries = await loadAlertQueries(store, stored.value);
@@ -120,10 +120,10 @@ async function prepareDiagnosis(
   // The earlier chart has the attempts so far. After those, a finding may have no metric of its own.
   const chart = own && !isJsonEqual(own.source, earlier?.source) ? own : earlier;
   const measures = { workload: result.workload, chart, query: selectQuery(queries, chart) };
-  const verdict =
+  const branch =
     health === 'healthy' && (hasFiringAlerts(next) || hasMeasuredFailure(next, now)) ? 'unexplained' : health;
   return {
-    output: { verdict: scan.owner ? 'merged' : verdict, owner },
+    output: { branch: scan.owner ? 'merged' : branch, owner },
     writes: [
       ...update.writes,
       ...writes,

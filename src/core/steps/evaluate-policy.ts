@@ -21,7 +21,7 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** The branch for the workflow to take, with the time to wait for a decision. */
 export type ApprovalStepOutput<V extends string> = {
-  verdict: V;
+  branch: V;
   waitSeconds: number;
 };
 
@@ -31,7 +31,7 @@ const forgedBand = 'the band that was selected for the incident has no valid sig
 /** `continue` means that the plan waits for the signing key, and is then evaluated again. */
 type Output =
   | ApprovalStepOutput<PolicyDecision['verdict'] | 'ask_again' | 'find_edit'>
-  | { verdict: 'continue'; waitSeconds: number };
+  | { branch: 'continue'; waitSeconds: number };
 
 /** Evaluates the policy for the current proposal, stores the decision, and signs an automatic approval. */
 export const evaluatePolicyStep = defineStep({
@@ -59,8 +59,8 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   assertOwnProposal(context.proposal.value, input);
   const { hasSuppliedInputs, dryRun, plan, edit, editQuestion } = context.proposal.value;
   // A mistyped value must not end the remediation.
-  if (hasSuppliedInputs && !edit && dryRun?.ok === false) return { output: { verdict: 'ask_again', waitSeconds: 0 } };
-  if (editQuestion && dryRun?.ok) return { output: { verdict: 'find_edit', waitSeconds: 0 } };
+  if (hasSuppliedInputs && !edit && dryRun?.ok === false) return { output: { branch: 'ask_again', waitSeconds: 0 } };
+  if (editQuestion && dryRun?.ok) return { output: { branch: 'find_edit', waitSeconds: 0 } };
   const workflow = (await ports.settings.read(tenant, 'workflow')).value;
   const incident = { ...context.incident.value, tenant, id: input.incident };
   const isForged = await hasForgedBandOverride(ports.signer, incident);
@@ -77,7 +77,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   if (plan.runbook?.isDryRun) {
     const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${decision.reason}`;
     return {
-      output: { verdict: 'refuse', waitSeconds: 0 },
+      output: { branch: 'refuse', waitSeconds: 0 },
       writes: await buildRemediationUpdate(store, context, now, { outcome: 'withdrawn', reason }),
     };
   }
@@ -88,9 +88,9 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
     audience: 'approvers',
   });
   // After a refused edit, the previous plan is proposed again.
-  const verdict = edit && decision.verdict === 'refuse' ? 'ask_again' : decision.verdict;
+  const branch = edit && decision.verdict === 'refuse' ? 'ask_again' : decision.verdict;
   const next =
-    verdict === 'refuse' ? { outcome: 'refused' as const, reason: decision.reason } : { reason: decision.reason };
+    branch === 'refuse' ? { outcome: 'refused' as const, reason: decision.reason } : { reason: decision.reason };
   const terms = {
     permits: { type: 'plan' as const },
     votes: [],
@@ -101,18 +101,18 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   const waitSeconds = getWaitSeconds(planDeadlines(workflow, approvalTimeoutSeconds, now), now);
   return {
     output: {
-      verdict,
-      waitSeconds: verdict === 'suggest' ? Math.min(waitSeconds, getWatchDelay(now, now)) : waitSeconds,
+      branch,
+      waitSeconds: branch === 'suggest' ? Math.min(waitSeconds, getWatchDelay(now, now)) : waitSeconds,
     },
     writes: [
       updateItem(schemas.proposal, context.proposal, {
         ...context.proposal.value,
-        ...(verdict === 'suggest' && leavePlanToUser(context.proposal.value)),
+        ...(branch === 'suggest' && leavePlanToUser(context.proposal.value)),
         policy: decision,
         approvalTimeoutSeconds,
       }),
       ...(await buildRemediationUpdate(store, context, now, { ...next, keyMissingSince: undefined })),
-      ...(verdict === 'allow' ? [await buildAuthorization(ports, context.proposal.value, terms, now)] : []),
+      ...(branch === 'allow' ? [await buildAuthorization(ports, context.proposal.value, terms, now)] : []),
       ...(decision.verdict === 'allow' && decision.flags.notification_required ? [announcement] : []),
     ],
     log: [

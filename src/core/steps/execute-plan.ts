@@ -24,7 +24,7 @@ import { defineStep, type StepPorts } from './step.ts';
  * - `read`: the plan has only read something, so that there is nothing to verify.
  * - `revalidate`: the plan has waited for the key before its first step, so its preconditions are checked again.
  */
-type Output = Continuation | { verdict: ExecutionEnd['verdict'] | 'confirm' | 'read' | 'revalidate' };
+type Output = Continuation | { branch: ExecutionEnd['branch'] | 'confirm' | 'read' | 'revalidate' };
 
 /** Advances the plan by one step. The workflow repeats this until the execution ends or needs a human. */
 export const executePlan = defineStep({
@@ -34,7 +34,7 @@ export const executePlan = defineStep({
   run: (ports, input): Promise<Output> =>
     advance(ports, input).catch(async (error) => {
       await refuseUnauthorized(ports.store, 'execute-plan', input, error);
-      return { verdict: 'refused' };
+      return { branch: 'refused' };
     }),
 });
 
@@ -66,14 +66,14 @@ async function advance(ports: StepPorts<'execute-plan'>, input: RemediationInput
   const freeze = findBlockingFreeze(policy, getProposalFacts(context), ports.clock.now());
   const lapse = await findStepLapse(ports, context, ports.clock.now());
   const result = await executeNextStep(ports, proposal, now, { freeze, lapse });
-  if (result.verdict === 'continue') return result;
+  if (result.branch === 'continue') return result;
   if ('done' in result) return commit(store, endScope, () => buildEnding(store, input, result));
   return commit<Output>(store, { tenant, incident }, async () => {
     const latest = await loadRemediationContext(store, input);
-    const writes = await (result.verdict === 'confirm'
+    const writes = await (result.branch === 'confirm'
       ? buildConfirmationWrites(store, latest, now, result.confirmation)
       : buildInterruption(store, latest, now, result.question));
-    return { output: { verdict: 'confirm' }, writes };
+    return { output: { branch: 'confirm' }, writes };
   });
 }
 
@@ -81,7 +81,7 @@ async function buildResumption(store: Store, input: RemediationInput): Promise<C
   const context = await loadRemediationContext(store, input);
   return {
     // Only a plan that has started asks a question.
-    output: context.proposal.value.confirmation ? { verdict: 'continue', waitSeconds: 0 } : { verdict: 'revalidate' },
+    output: context.proposal.value.confirmation ? { branch: 'continue', waitSeconds: 0 } : { branch: 'revalidate' },
     writes: await buildRemediationUpdate(store, context, input.now, { keyMissingSince: undefined, reason: 'running' }),
   };
 }
@@ -91,8 +91,8 @@ async function buildEnding(store: Store, input: RemediationInput, end: Execution
   const context = await loadRemediationContext(store, input);
   const proposal = context.proposal.value;
   // The error that a read has printed is an answer too.
-  const verdict = ['done', 'failed'].includes(end.verdict) && isReadPlan(proposal.plan) ? 'read' : end.verdict;
-  const updates: Record<typeof verdict, [Proposal['status'], Partial<Remediation>]> = {
+  const branch = ['done', 'failed'].includes(end.branch) && isReadPlan(proposal.plan) ? 'read' : end.branch;
+  const updates: Record<typeof branch, [Proposal['status'], Partial<Remediation>]> = {
     done: ['executed', { status: 'verifying', reason: 'executed; verifying recovery' }],
     read: ['executed', { outcome: 'read', reason: 'the read that the LLM asked for was run' }],
     partial: ['executed', { reason: `partially executed: ${message}` }],
@@ -101,19 +101,21 @@ async function buildEnding(store: Store, input: RemediationInput, end: Execution
     // The workflow proposes the plan again.
     stopped: ['invalidated', { status: 'planning', reason: message }],
   };
-  const [status, next] = updates[verdict];
-  const event = verdict === 'stopped' ? 'execution_stopped' : 'execution_finished';
+  const [status, next] = updates[branch];
+  const event = branch === 'stopped' ? 'execution_stopped' : 'execution_finished';
   return {
-    output: { verdict },
+    output: { branch },
     writes: [
       ...(await buildRemediationUpdate(store, context, input.now, next)),
       updateItem(schemas.proposal, context.proposal, {
         ...proposal,
         status,
-        ...(verdict === 'stopped' && { lapse: message }),
+        ...(branch === 'stopped' && { lapse: message }),
       }),
-      ...(verdict === 'partial' ? await buildSuspension(store, proposal, input.now) : []),
+      ...(branch === 'partial' ? await buildSuspension(store, proposal, input.now) : []),
     ],
-    log: [buildSystemEntry('execute-plan', input.now, event, proposal.id, end)],
+    log: [
+      buildSystemEntry('execute-plan', input.now, event, proposal.id, { verdict: end.branch, message, done: end.done }),
+    ],
   };
 }

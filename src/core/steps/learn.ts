@@ -28,16 +28,16 @@ export const learn = defineStep({
     if (status === 'ended') await reviseEpisodes(ports, input);
     const hasRemainingChanges = (await listRemainingChanges(store, proposal.value)).length > 0;
     const receipt = `${getStepIdempotencyKey('learn', input)}#${id}`;
-    return commit<{ verdict: 'retry' | 'done' }>(store, { tenant, incident, receipt }, async () => {
+    return commit<{ branch: 'retry' | 'done' }>(store, { tenant, incident, receipt }, async () => {
       const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, id)))?.value;
-      if (episode === undefined) return { output: { verdict: 'done' } };
+      if (episode === undefined) return { output: { branch: 'done' } };
       const hasFailedStep = episode.observation.failureMode === 'step_failed';
       // A plan that stopped halfway and left something behind needs a human.
       const wasRolledBack = outcome === 'rolled_back' && !(hasFailedStep && hasRemainingChanges);
       const hasRestarted = outcome === 'failed' && !hasFailedStep && isRestartPlan(proposal.value.plan);
       const isSpent = episode.outcome === 'failure' && (wasRolledBack || hasRestarted);
       const canRetry = (isSpent || outcome === 'rejected') && attempt < maxAttempts && status !== 'ended';
-      const output = { verdict: canRetry ? 'retry' : 'done' } as const;
+      const output = { branch: canRetry ? 'retry' : 'done' } as const;
       if (episode.learned) return { output };
       const fromRules = reflectByRules(episode, await loadStrategies(store, episode), settings.reflection);
       // An LLM function wrote this item. If it is invalid, the outcome must still count.
@@ -46,7 +46,7 @@ export const learn = defineStep({
       );
       const reflection = mergeReflections(fromRules, fromLlm?.value);
       const { writes, log } = await buildLearning(store, { ...episode, reflection }, settings, 'learn');
-      const detail = { strategy: episode.strategy, message: fromRules.insights[0] ?? '', next: output.verdict };
+      const detail = { strategy: episode.strategy, message: fromRules.insights[0] ?? '', next: output.branch };
       return { output, writes, log: [buildSystemEntry('learn', now, 'outcome_learned', id, detail), ...log] };
     });
   },

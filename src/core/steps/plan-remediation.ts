@@ -36,7 +36,7 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 const maxRemediations = 10;
 
 /** `ask_llm`: the model has yet to decide, or to hear why its fix was refused. */
-type Output = { verdict: 'planned' | 'none' | 'stale' } | { verdict: 'ask_llm'; feedback: Feedback };
+type Output = { branch: 'planned' | 'none' | 'stale' } | { branch: 'ask_llm'; feedback: Feedback };
 
 const Input = z.strictObject({ ...StepInput.shape, state: InvestigationState.default({}) });
 type Input = z.infer<typeof Input>;
@@ -58,7 +58,7 @@ export const planRemediation = defineStep({
     const initial = (await requireInvestigatedIncident(store, input)).value;
     const all = await draftProposals(ports, input, initial);
     const feedback = hasLlm(state) ? await buildFeedback(ports, input, initial, all) : undefined;
-    if (feedback !== undefined) return { verdict: 'ask_llm', feedback };
+    if (feedback !== undefined) return { branch: 'ask_llm', feedback };
     // A recorded refusal keeps an incident from ending as recovered, which a misled model must not be able to cause.
     const hasPlan = all.some(({ draft }) => 'proposal' in draft);
     const drafts = all.filter((item) => !(hasPlan && isLlmDraft(item) && 'refused' in item.draft));
@@ -69,7 +69,7 @@ export const planRemediation = defineStep({
       async () => {
         const storedIncident = await requireInvestigatedIncident(store, input);
         // Investigate alerts that joined since the diagnosis before requesting approval.
-        if (hasStaleEvidence(storedIncident.value, now)) return { output: { verdict: 'stale' } };
+        if (hasStaleEvidence(storedIncident.value, now)) return { output: { branch: 'stale' } };
         const origin = fromStep('plan-remediation', now);
         const changes: Partial<Transition>[] = [];
         const opened: string[] = [];
@@ -96,7 +96,7 @@ export const planRemediation = defineStep({
         if (!planned) changes.push({ log: [buildEntry(origin, 'plan_invalidated', incident, { refusals })] });
         const next = { ...storedIncident.value, reason, remediations: opened, updatedAt: now };
         changes.push({ writes: [updateItem(schemas.incident, storedIncident, next)] });
-        return { output: { verdict: planned ? 'planned' : 'none' }, ...combine(...changes) };
+        return { output: { branch: planned ? 'planned' : 'none' }, ...combine(...changes) };
       },
     );
   },

@@ -29,12 +29,12 @@ export const planRunbook = defineStep({
     ...StepInput.shape,
     state: z.object({ runbook: Request.optional(), followUp: FollowUp.optional() }),
   }),
-  async run(ports, input): Promise<{ verdict: 'planned' | 'none' }> {
+  async run(ports, input): Promise<{ branch: 'planned' | 'none' }> {
     const { tenant, incident, execution, now, state } = input;
     // The matching runbooks have had their turn.
-    if (state.followUp) return { verdict: 'none' };
+    if (state.followUp) return { branch: 'none' };
     const scope = { tenant, incident, receipt: getStepIdempotencyKey(id, input) };
-    return commit<{ verdict: 'planned' | 'none' }>(ports.store, scope, async () => {
+    return commit<{ branch: 'planned' | 'none' }>(ports.store, scope, async () => {
       const stored = await requireInvestigatedIncident(ports.store, input);
       const remediation = deriveId(incident, execution, 'runbook');
       const options = { incident: stored.value, remediation, now };
@@ -47,11 +47,11 @@ export const planRunbook = defineStep({
         const { plan } = proposal;
         const writes = update({ runbook: getRunbookRef(plan), reason: plan.rootCause, remediations: [remediation] });
         const opened = openRemediation(fromStep(id, now), { type: 'runbook' }, proposal);
-        return { output: { verdict: 'planned' }, ...combine({ writes, log }, opened) };
+        return { output: { branch: 'planned' }, ...combine({ writes, log }, opened) };
       }
-      if (refusals.length === 0) return { output: { verdict: 'none' } };
+      if (refusals.length === 0) return { output: { branch: 'none' } };
       const writes = update({ reason: [stored.value.reason, ...refusals].join('; ') });
-      return { output: { verdict: 'none' }, writes, log };
+      return { output: { branch: 'none' }, writes, log };
     });
   },
 });

@@ -41,7 +41,7 @@ export const readDecision = defineStep({
     const proposal = initial.proposal.value;
     const id = deriveCurrentRequestId(proposal);
     const workflow = (await settings.read(tenant, 'workflow')).value;
-    const toOutput = (verdict: DecisionOutcome, waitSeconds = 1) => ({ verdict, waitSeconds });
+    const toOutput = (branch: DecisionOutcome, waitSeconds = 1) => ({ branch, waitSeconds });
     const hasUserSteps = getRequestedSteps(proposal) !== undefined;
     const getDelay = (deadlines: Parameters<typeof getWaitSeconds>[0]) =>
       Math.min(
@@ -71,8 +71,8 @@ export const readDecision = defineStep({
           output: toOutput('pending', getDelay(request.value)),
           ...(await buildFollowUps(store, request, { title: proposal.plan.title, now })),
         };
-      const { verdict, ...changes } = await settle(store, context, request, now);
-      return { output: toOutput(verdict), ...changes };
+      const { branch, ...changes } = await settle(store, context, request, now);
+      return { output: toOutput(branch), ...changes };
     });
   },
 });
@@ -84,9 +84,9 @@ async function settle(store: Store, context: RemediationContext, request: Stored
   const next: AnyRequest = isOverdue ? { ...request.value, status: 'expired' } : request.value;
   const settled = toBallot(next);
   const result = getResult(settled);
-  const { verdict, update } =
+  const { branch, update } =
     confirmation === undefined
-      ? { verdict: result, update: planUpdates[result] }
+      ? { branch: result, update: planUpdates[result] }
       : followConfirmation(confirmation, settled);
   const schedule = result === 'approved' ? settled.schedule : undefined;
   const isIgnored = result === 'expired' && next.kind === 'user_steps' && isSuggestion(next);
@@ -108,7 +108,7 @@ async function settle(store: Store, context: RemediationContext, request: Stored
       ? [buildSystemEntry('read-decision', now, 'execution_scheduled', id, { ...schedule, message: reason })]
       : []),
   ];
-  return { verdict, writes, log };
+  return { branch, writes, log };
 }
 
 function getResult({ status, selectedAlternative, replacedBy }: AnyRequest): Result {
@@ -120,7 +120,7 @@ function followConfirmation(confirmation: Confirmation, request: Ballot) {
   const isAnswered = request.status === 'approved' || request.status === 'rejected';
   const { label, next } = getAnswer(confirmation, request);
   const source = isAnswered ? 'An approver chose' : 'Nobody answered, so the default applies:';
-  return { verdict: next, update: { reason: `${addPeriod(confirmation.message)} ${source} "${label}".` } };
+  return { branch: next, update: { reason: `${addPeriod(confirmation.message)} ${source} "${label}".` } };
 }
 
 const planUpdates: Record<Result, Pick<Remediation, 'outcome' | 'reason'>> = {

@@ -18,7 +18,7 @@ import { defineStep, type StepPorts } from './step.ts';
 const id = 'record-reported-fix';
 
 /** `done`: there is no fix to verify. */
-type Output = { verdict: 'verify' | 'done' };
+type Output = { branch: 'verify' | 'done' };
 
 /**
  * Records a fix that a user has made without a plan, and measures its baseline from the incident's evidence. With
@@ -62,7 +62,7 @@ async function completeReport(ports: StepPorts<typeof id>, input: RemediationInp
       updateItem(schemas.proposal, context.proposal, proposal),
       ...(await buildRemediationUpdate(store, context, now, update)),
     ];
-    return { output: { verdict: 'verify' }, ...combine({ writes }, start) };
+    return { output: { branch: 'verify' }, ...combine({ writes }, start) };
   });
 }
 
@@ -80,19 +80,19 @@ async function findFix(
   const { store } = ports;
   const isStillClosed = (item: Incident) => item.status === 'closed' && item.closedAt === closedAt && !item.erasedAt;
   const incident = (await requireIncident(store, input)).value;
-  if (!isStillClosed(incident)) return { verdict: 'done' };
+  if (!isStillClosed(incident)) return { branch: 'done' };
   const records = await loadControlRecords(store, incident);
   const findings = listFindingsToEnd(records);
   // A fix that a user has reported covers every change until then.
   const isKnown = records.remediations.some(
     (item) => item.source.type === 'report' && incident.remediations.includes(item.id),
   );
-  if (isKnown || findings.length === 0) return { verdict: 'done' };
+  if (isKnown || findings.length === 0) return { branch: 'done' };
   const evidence = await loadFixEvidence(ports, records, findings, now);
   const { before, after, edit } = evidence;
   // Nobody has said that the edit was a fix, so it counts only if a finding has gone with it.
   if (!before || !after || !edit || !showsFinding(before, edit.finding) || showsFinding(after, edit.finding))
-    return { verdict: 'done' };
+    return { branch: 'done' };
 
   const plan = buildReportedPlan(records, undefined, evidence);
   const draft = createProposal({ incident, remediation, now }, { plan, isSimulated: isSimulatedIncident(incident) });
@@ -102,8 +102,8 @@ async function findFix(
   const progress = { status: 'ended', outcome: 'unverified', reason, endedAt: now } as const;
   return commit<Output>(store, scope, async () => {
     const stored = await requireIncident(store, input);
-    if (!isStillClosed(stored.value)) return { output: { verdict: 'done' } };
+    if (!isStillClosed(stored.value)) return { output: { branch: 'done' } };
     const opening = openRemediation(fromStep(id, now), { type: 'report' }, proposal, { progress });
-    return { output: { verdict: 'verify' }, ...combine({ writes: [checkUnchanged(stored)] }, opening, start) };
+    return { output: { branch: 'verify' }, ...combine({ writes: [checkUnchanged(stored)] }, opening, start) };
   });
 }

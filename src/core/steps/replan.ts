@@ -29,7 +29,7 @@ export const replan = defineStep({
   id: 'replan',
   name: 'Replan',
   input: RemediationInput,
-  async run(ports, input): Promise<{ verdict: 'planned' | 'none' }> {
+  async run(ports, input): Promise<{ branch: 'planned' | 'none' }> {
     const { tenant, incident, now } = input;
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
@@ -62,7 +62,7 @@ export const replan = defineStep({
       now,
     };
     const result: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
-    return commit<{ verdict: 'planned' | 'none' }>(
+    return commit<{ branch: 'planned' | 'none' }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('replan', input) },
       async () => {
@@ -70,10 +70,10 @@ export const replan = defineStep({
         if ('refused' in result) {
           const isFixedByEdit = result.isResolved && approvalRequest?.value.withdrawnBecause !== undefined;
           const noticed = isFixedByEdit && (await buildNoticedFix(store, context.incident, fromStep('replan', now)));
-          if (noticed) return { output: { verdict: 'none' }, ...noticed };
+          if (noticed) return { output: { branch: 'none' }, ...noticed };
           const next = describeRefusal(context.remediation.value, result);
           return {
-            output: { verdict: 'none' },
+            output: { branch: 'none' },
             writes: isRetry ? [] : await buildRemediationUpdate(store, context, now, next),
             log: [buildSystemEntry('replan', now, 'plan_invalidated', input.remediation, { message: result.refused })],
           };
@@ -90,7 +90,7 @@ export const replan = defineStep({
           reason: 'replanned',
         };
         return {
-          output: { verdict: 'planned' },
+          output: { branch: 'planned' },
           writes: [
             ...(result.writes ?? []),
             createItem(schemas.proposal, keys.proposal(tenant, incident, proposal.id), proposal),

@@ -11,7 +11,7 @@ import { predictApprovalLapse } from '../execution/authorization.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
 import { checkPrecondition } from '../execution/precondition-checks.ts';
-import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
+import { checkPreconditions, type PreconditionBranch, toRemediationUpdate } from '../execution/preconditions.ts';
 import { type CheckContext, createCheckContext } from '../execution/verification/context.ts';
 import { startVerification } from '../execution/verification/measure.ts';
 import { recurrenceFactor } from '../execution/verification/readers/growth.ts';
@@ -40,7 +40,7 @@ import { prepareStart } from '../policy/limits.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'revalidate-preconditions';
-type Output = { verdict: PreconditionVerdict } | { verdict: 'blocked'; notBefore: Instant };
+type Output = { branch: PreconditionBranch } | { branch: 'blocked'; notBefore: Instant };
 
 /**
  * Runs the final checks before execution: no other plan is changing the same resources, the preconditions are met, the
@@ -60,7 +60,7 @@ export const revalidatePreconditions = defineStep({
     const scope = { tenant, incident, receipt: `${getStepIdempotencyKey(id, input)}#${proposal.id}` };
     const delay = await checkStartTime(ports, proposal);
     if (typeof delay === 'string') return commit(store, scope, () => refuseLatePlan(store, input, delay));
-    if (delay !== undefined) return { verdict: 'blocked', notBefore: delay.until } satisfies Output;
+    if (delay !== undefined) return { branch: 'blocked', notBefore: delay.until } satisfies Output;
     const locks = await prepareLocks(store, proposal);
     if ('blocked' in locks) return commit(store, scope, () => holdPlan(ports, input, locks.blocked));
     // A plan that is still held does not need new evidence.
@@ -81,7 +81,7 @@ export const revalidatePreconditions = defineStep({
       const decision = await reevaluatePolicy(ports, context);
       const requestKey = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal.id));
       const request = await loadItem(store, schemas.approvalRequest, requestKey);
-      const { verdict, message, hasLapsed } = checkPreconditions({
+      const { branch, message, hasLapsed } = checkPreconditions({
         plan: context.proposal.value.plan,
         cluster: context.proposal.value.cluster,
         results,
@@ -92,25 +92,25 @@ export const revalidatePreconditions = defineStep({
         lapse: (await predictApprovalLapse(ports, context.proposal.value, ports.clock.now()))?.message,
         mayReturn: await mayProblemReturn(ports, context, now),
       });
-      if (verdict === 'quiet') return awaitProblem(store, context, message, now);
-      const start = verdict === 'valid' ? await checkStart(ports, context) : { writes: [] };
+      if (branch === 'quiet') return awaitProblem(store, context, message, now);
+      const start = branch === 'valid' ? await checkStart(ports, context) : { writes: [] };
       if ('blocked' in start) return holdPlan(ports, input, start.blocked);
-      const update = { ...toRemediationUpdate(verdict, message), blockedSince: undefined, quietSince: undefined };
+      const update = { ...toRemediationUpdate(branch, message), blockedSince: undefined, quietSince: undefined };
       const writes = await buildRemediationUpdate(store, context, now, update);
-      if (verdict === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks, context));
+      if (branch === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks, context));
       // Approvers must see why a plan that was auto-approved now needs them.
-      if (verdict === 'needs_approval' && context.proposal.value.policy?.verdict === 'allow')
+      if (branch === 'needs_approval' && context.proposal.value.policy?.verdict === 'allow')
         writes.push(updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, policy: decision }));
       const record = await checks.getEvidence();
       const evidence =
         record === undefined ? null : await ports.objects.put(new TextEncoder().encode(JSON.stringify(record)));
-      const detail = { verdict, message, evidence, policy: decision.band };
+      const detail = { verdict: branch, message, evidence, policy: decision.band };
       const log = [buildSystemEntry(id, now, 'preconditions_revalidated', proposal.id, detail)];
       return {
-        output: { verdict },
+        output: { branch },
         ...combine(
           { writes, log },
-          await retireIfObsolete(store, context, request, { verdict, message, hasLapsed }, now),
+          await retireIfObsolete(store, context, request, { branch, message, hasLapsed }, now),
         ),
       };
     });
@@ -166,7 +166,7 @@ async function awaitProblem(
 ): Promise<ChangeSet<Output>> {
   const { quietSince = now, proposal } = context.remediation.value;
   return {
-    output: { verdict: 'blocked', notBefore: addSeconds(now, getPollDelay(quietSince, now)) },
+    output: { branch: 'blocked', notBefore: addSeconds(now, getPollDelay(quietSince, now)) },
     writes: await buildRemediationUpdate(store, context, now, { quietSince, reason: `waiting, because ${message}` }),
     log: quietSince === now ? [buildSystemEntry(id, now, 'execution_blocked', proposal, { message })] : [],
   };
@@ -187,11 +187,11 @@ async function holdPlan(
       'refused',
       `the plan could not start in time, because ${message}; nothing was changed`,
     );
-    return { output: { verdict: 'refused' }, writes: await buildRemediationUpdate(store, context, now, update) };
+    return { output: { branch: 'refused' }, writes: await buildRemediationUpdate(store, context, now, update) };
   }
   const notBefore = getEarliestRunTime(workflow.windows, addSeconds(now, getPollDelay(blockedSince, now)));
   return {
-    output: { verdict: 'blocked', notBefore },
+    output: { branch: 'blocked', notBefore },
     writes: await buildRemediationUpdate(store, context, now, {
       blockedSince,
       quietSince: undefined,
@@ -219,7 +219,7 @@ async function checkStartTime({ store, settings, clock }: StepPorts<typeof id>, 
 async function refuseLatePlan(store: Store, input: RemediationInput, reason: string): Promise<ChangeSet<Output>> {
   const context = await loadRemediationContext(store, input);
   const update = toRemediationUpdate('refused', `${reason}; nothing was changed`);
-  return { output: { verdict: 'refused' }, writes: await buildRemediationUpdate(store, context, input.now, update) };
+  return { output: { branch: 'refused' }, writes: await buildRemediationUpdate(store, context, input.now, update) };
 }
 
 /** Closes the proposal and its approval request if the problem has resolved or changed, or the approval has lapsed. */
@@ -227,16 +227,16 @@ async function retireIfObsolete(
   store: Store,
   { proposal }: RemediationContext,
   request: Stored<ApprovalRequest> | undefined,
-  { verdict, message, hasLapsed }: { verdict: PreconditionVerdict; message: string; hasLapsed: boolean | undefined },
+  { branch, message, hasLapsed }: { branch: PreconditionBranch; message: string; hasLapsed: boolean | undefined },
   now: Instant,
 ): Promise<Partial<Transition>> {
-  if (verdict !== 'gone' && verdict !== 'changed') return {};
-  const status = verdict === 'gone' ? 'withdrawn' : 'invalidated';
+  if (branch !== 'gone' && branch !== 'changed') return {};
+  const status = branch === 'gone' ? 'withdrawn' : 'invalidated';
   const writes = [
     updateItem(schemas.proposal, proposal, { ...proposal.value, status, ...(hasLapsed && { lapse: message }) }),
   ];
   if (request && isOpen(request.value)) {
-    const closed = { status: verdict === 'gone' ? 'withdrawn' : 'superseded', acknowledged: true } as const;
+    const closed = { status: branch === 'gone' ? 'withdrawn' : 'superseded', acknowledged: true } as const;
     writes.push(
       updateItem(schemas.approvalRequest, request, { ...request.value, ...closed }),
       ...(await queueFollowUpEmails(store, request.value, now, 'ended')),

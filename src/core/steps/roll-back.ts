@@ -29,7 +29,7 @@ import { loadItem } from '../platform/store/read.ts';
 import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
-type Output = Continuation | { verdict: 'ended' | 'confirm' | 'verify' };
+type Output = Continuation | { branch: 'ended' | 'confirm' | 'verify' };
 
 /**
  * Rolls back one step, last first. The workflow repeats this until none is left, and then verifies the rollback. It asks
@@ -42,7 +42,7 @@ export const rollBack = defineStep({
   run: (ports, { state, ...input }): Promise<Output> =>
     advance(ports, input, state).catch(async (error) => {
       await refuseUnauthorized(ports.store, 'roll-back', input, error);
-      return { verdict: 'ended' };
+      return { branch: 'ended' };
     }),
 });
 
@@ -60,8 +60,8 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
     writes: await buildSuspension(store, proposal, now),
   }));
   const result = await rollBackNextStep(ports, proposal, now);
-  if (result.verdict === 'continue') return result;
-  if (result.verdict === 'ask_user')
+  if (result.branch === 'continue') return result;
+  if (result.branch === 'ask_user')
     return commit<Output>(store, { tenant, incident }, async () => {
       const latest = await loadRemediationContext(store, input);
       const verification = await loadItem(
@@ -77,18 +77,18 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
         chatMessage: summary,
       };
       return {
-        output: { verdict: 'confirm' },
+        output: { branch: 'confirm' },
         writes: await buildConfirmationWrites(store, latest, now, confirmation, cause),
       };
     });
-  if (result.verdict === 'interrupted')
+  if (result.branch === 'interrupted')
     return commit<Output>(store, { tenant, incident }, async () => {
       const latest = await loadRemediationContext(store, input);
       const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
       const chatMessage = `Roll back the change? The rollback is paused, because ${result.lapse.message}.`;
       const question = { ...askToRollBack(`${chatMessage} ${toSentence(cause)}`), chatMessage };
       return {
-        output: { verdict: 'confirm' },
+        output: { branch: 'confirm' },
         writes: await buildInterruption(store, latest, now, question),
       };
     });
@@ -109,7 +109,7 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
     const first = outcome.outcome === 'rolled_back' ? result.undone[0] : undefined;
     const update: Partial<Remediation> = { ...outcome, ...(first && { status: 'verifying' }) };
     return {
-      output: { verdict: first ? 'verify' : 'ended' },
+      output: { branch: first ? 'verify' : 'ended' },
       writes: [
         ...(await buildRemediationUpdate(store, latest, now, update, isFaultBack ? { recurredAt: now } : undefined)),
         ...(first ? await buildVerificationStart(store, latest, first.startedAt, now) : []),

@@ -25,7 +25,7 @@ export const runFinalSteps = defineStep({
   id,
   name: 'Run final steps',
   input: StepInput,
-  async run(ports, input): Promise<Continuation | { verdict: 'done' }> {
+  async run(ports, input): Promise<Continuation | { branch: 'done' }> {
     const { store } = ports;
     const { now } = input;
     const incident = (await requireIncident(store, input)).value;
@@ -42,7 +42,7 @@ export const runFinalSteps = defineStep({
       // The steps after one that did not succeed are canceled, and need no notification of their own.
       for (const { record, earlier } of listFinalSteps(records))
         if (record && !hasSucceeded(record) && earlier.every(hasSucceeded)) await reportFailure(ports, input, record);
-      return { verdict: 'done' };
+      return { branch: 'done' };
     }
     const operation: Operation = { proposal: due.proposal, index: due.index, direction: due.direction };
     const starts = operations.filter(({ proposal }) => proposal === due.proposal.id).map(({ startedAt }) => startedAt);

@@ -21,7 +21,7 @@ export const triageIncident = defineStep({
     const { tenant, incident, now } = input;
     const { store } = ports;
     const receipt = getStepIdempotencyKey('triage-incident', input);
-    return commit<{ verdict: 'actionable' | 'noise' | 'review' }>(store, { tenant, incident, receipt }, async () => {
+    return commit<{ branch: 'actionable' | 'noise' | 'review' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
       const { correction } = stored.value;
       const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
@@ -48,12 +48,12 @@ export const triageIncident = defineStep({
       const { review } = settings.value;
       if (actionable && (review?.required || stored.value.review) && correction === undefined)
         return {
-          output: { verdict: 'review' },
+          output: { branch: 'review' },
           writes: await requestReview(store, triaged, review?.timeoutSeconds ?? 0, input),
           log,
         };
       return {
-        output: { verdict: actionable ? 'actionable' : 'noise' },
+        output: { branch: actionable ? 'actionable' : 'noise' },
         writes: [updateItem(schemas.incident, stored, triaged.value)],
         log,
       };

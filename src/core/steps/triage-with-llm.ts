@@ -14,7 +14,7 @@ import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /** `off`: no LLM is configured. `later`: the rules or a runbook have a fix, which must not wait for the assessment. */
-type Result = { verdict: 'done' | 'off' | 'later' } | { verdict: 'later'; isRunbookFirst: true };
+type Result = { branch: 'done' | 'off' | 'later' } | { branch: 'later'; isRunbookFirst: true };
 
 /** Asks for the model's assessment, if the plan has to wait for the model anyway. */
 export const triageWithLlm = defineStep({
@@ -22,16 +22,16 @@ export const triageWithLlm = defineStep({
   name: 'Triage with LLM',
   input: z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.default({}) }),
   async run(ports, input): Promise<Result> {
-    if ((ports.llm.models ?? ports.llm.recording) === undefined) return { verdict: 'off' };
+    if ((ports.llm.models ?? ports.llm.recording) === undefined) return { branch: 'off' };
     const { value } = await requireIncident(ports.store, input);
-    if (!hasModelFor(ports.llm, value)) return { verdict: 'off' };
+    if (!hasModelFor(ports.llm, value)) return { branch: 'off' };
     // Planning asks the model unless the plans of the rules need no approval.
-    if (hasExecutableFix(value)) return { verdict: 'later' };
+    if (hasExecutableFix(value)) return { branch: 'later' };
     const { followUp, llmTriage } = input.state;
     if (!followUp && !llmTriage?.result?.isRunbookFirst && (await hasMatchingRunbook(ports.store, value)))
-      return { verdict: 'later', isRunbookFirst: true };
+      return { branch: 'later', isRunbookFirst: true };
     await storeTriage(ports, input);
-    return { verdict: 'done' };
+    return { branch: 'done' };
   },
 });
 

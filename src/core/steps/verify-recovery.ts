@@ -36,8 +36,8 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 const id = 'verify-recovery';
 
 /** `done` ends the execution, because nothing is left to measure or another execution takes over. */
-type Output = { verdict: Conclusion['next'] | 'done'; waitSeconds: number };
-const toOutput = (verdict: Output['verdict'], waitSeconds = 1): Output => ({ verdict, waitSeconds });
+type Output = { branch: Conclusion['next'] | 'done'; waitSeconds: number };
+const toOutput = (branch: Output['branch'], waitSeconds = 1): Output => ({ branch, waitSeconds });
 
 type RoundInput = RemediationInput & { receipt: string };
 
@@ -63,7 +63,7 @@ export const verifyRecovery = defineStep({
     const receipt = `${getStepIdempotencyKey(id, input)}#${rounds}`;
     const recorded = await readReceipt<Output>(store, { tenant, incident, receipt });
     const output = recorded ?? (await runRound(ports, { ...input, receipt }));
-    if (output.verdict !== 'continue' || rounds < maxRoundsPerExecution) return { ...output, rounds };
+    if (output.branch !== 'continue' || rounds < maxRoundsPerExecution) return { ...output, rounds };
     return commit(store, { tenant, incident, receipt: `resumption#${input.execution}` }, async () => {
       const { remediation } = await loadRemediationContext(store, input);
       const writes = buildHandover(remediation, { entry: 'verification', at: now, hasLlm: llm !== undefined });

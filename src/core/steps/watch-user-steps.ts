@@ -38,7 +38,7 @@ const editSettleSeconds = 120;
  * - `continue`: a user has reported a change that does not show yet.
  * - `changed`: a suggestion is stale, and is planned again.
  */
-type Output = { verdict: 'wait' | 'execute' | 'roll_back' } | { verdict: 'continue' | 'changed'; waitSeconds: number };
+type Output = { branch: 'wait' | 'execute' | 'roll_back' } | { branch: 'continue' | 'changed'; waitSeconds: number };
 
 /**
  * Looks at the targets of the steps that a user is asked to run, with the reader's identity. It records the steps once
@@ -63,11 +63,11 @@ export const watchUserSteps = defineStep({
     const request = await loadItem(store, schemas.userStepRequest, key);
     if (request === undefined) {
       if (!isReadPlan(proposal.plan)) await storeBaseline(ports, initial, now);
-      return { verdict: 'wait' };
+      return { branch: 'wait' };
     }
     const { status, userSteps, report } = request.value;
     // The workflow goes on to read a decision that has just been made.
-    if (!isOpen(request.value) && status !== 'done') return { verdict: 'wait' };
+    if (!isOpen(request.value) && status !== 'done') return { branch: 'wait' };
 
     const states = await observeSteps(userSteps, { ports, proposal });
     const conclusion = concludeUserSteps({ plan: proposal.plan, userSteps, states, report, now });
@@ -77,9 +77,9 @@ export const watchUserSteps = defineStep({
       const next = { ...request.value, seen, objections: await findObjections(ports, initial, request.value, now) };
       // After a conflict, the next look tries again.
       if (!isJsonEqual(next, request.value)) await store.write([updateItem(schemas.userStepRequest, request, next)]);
-      if (report) return { verdict: 'continue', waitSeconds: getPollDelay(report.at, now) };
+      if (report) return { branch: 'continue', waitSeconds: getPollDelay(report.at, now) };
       if (isSuggestion(request.value)) await renewBaseline(ports, initial, request, states, now);
-      return { verdict: 'wait' };
+      return { branch: 'wait' };
     }
     return commit<Output>(store, scope, async () => {
       const latest = await requireItem(store, schemas.userStepRequest, key, `request ${requestId}`);
@@ -109,7 +109,7 @@ async function buildWithdrawal(
   const { proposal } = context;
   const next: UserStepRequest = { ...request.value, status: 'superseded', withdrawnBecause: reason };
   return {
-    output: { verdict: 'changed', waitSeconds: isEdited ? editSettleSeconds : 1 },
+    output: { branch: 'changed', waitSeconds: isEdited ? editSettleSeconds : 1 },
     writes: [
       ...(await acknowledgeRequest(store, request, next, now)),
       updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'invalidated' }),
@@ -138,7 +138,7 @@ async function buildResults(
   };
   const isUnreported = problem === undefined && report === undefined;
   return {
-    output: { verdict: direction === 'forward' ? 'execute' : 'roll_back' },
+    output: { branch: direction === 'forward' ? 'execute' : 'roll_back' },
     ...combine(
       {
         writes: await acknowledgeRequest(store, request, next, now),

@@ -165,7 +165,7 @@ describe('Lambda entry points on the emulator', () => {
     const { handler } = await import('../../../functions/workflow.ts');
     const now = '2026-11-24T11:50:36.000Z';
     const response = await handler({ step: 'Triage incident', tenant, incident, execution: incident, now });
-    expect(response).toMatchObject({ verdict: 'actionable' });
+    expect(response).toMatchObject({ branch: 'actionable' });
     const { handler: collect } = await import('../../../functions/cluster-reader.ts');
     const payload = { tenant, incident, execution: incident, now };
     const evidence = (await collect({ step: 'Collect evidence', ...payload })) as { clusterState: string };

@@ -200,21 +200,21 @@ describe.for(Object.entries(backends))('concurrent decisions on %s', ([, backend
       },
     );
 
-    test('returns the stored verdict when an approval races with expiry', { timeout: 120_000 }, async () => {
+    test('returns the stored branch when an approval races with expiry', { timeout: 120_000 }, async () => {
       const store = await backend.open();
       const fixture = await createFixture(store);
       const actors = [fixture.decide('ada', 'approved'), fixture.expire] as const;
-      const verdicts = await runInterleavings([backend, store, fixture], actors, async ([approval, settled]) => {
+      const branches = await runInterleavings([backend, store, fixture], actors, async ([approval, settled]) => {
         if (!('value' in settled)) throw settled.thrown;
-        const { verdict } = settled.value;
+        const { branch } = settled.value;
         const { approvalRequest, decisions: recorded, callbacks } = await fixture.outcome();
-        expect(approvalRequest).toMatchObject({ status: verdict, acknowledged: true });
-        expect('value' in approval).toBe(verdict === 'approved');
-        expect(recorded).toHaveLength(verdict === 'approved' ? 1 : 0);
+        expect(approvalRequest).toMatchObject({ status: branch, acknowledged: true });
+        expect('value' in approval).toBe(branch === 'approved');
+        expect(recorded).toHaveLength(branch === 'approved' ? 1 : 0);
         expect(callbacks, 'no callback remains').toEqual([]);
-        return verdict;
+        return branch;
       });
-      expect([...verdicts].sort()).toEqual(['approved', 'expired']);
+      expect([...branches].sort()).toEqual(['approved', 'expired']);
     });
 
     test('never commits an approval after the role is revoked', {

@@ -137,10 +137,9 @@ describe.skipIf(dynoxideSkipReason)('the migration of a table', () => {
   });
 });
 
-// The migration from format 4 replaces the executions of both workflows, and that from format 6 those of remediations.
-test.each(releasedFormats.filter((format) => format > 4))('the workflows of format %i can continue', (format) => {
+// The migration from an earlier format replaces its executions.
+test('the workflows of the current format can continue', () => {
   const current = Object.values(loadStateMachines());
-  const continued = unpackRelease(format).machines.slice(0, format === 6 ? 1 : undefined);
-  for (const [index, { States }] of continued.entries())
+  for (const [index, { States }] of unpackRelease(dataFormat).machines.entries())
     expect(Object.keys(States).filter((state) => !current[index]?.states.has(state))).toEqual([]);
 });

@@ -212,7 +212,7 @@ export async function checkConcurrentDecisions(store: Store, numRuns: number): P
           };
           const { tenant, incident, remediation } = approvalRequest;
           const input = { tenant, incident, remediation, execution: 'x', now: expiresAt };
-          return (await readDecision.run(ports, input)).verdict;
+          return (await readDecision.run(ports, input)).branch;
         };
         const sendEmails = async (): Promise<unknown> => {
           const scheduledStore = createScheduledStore();

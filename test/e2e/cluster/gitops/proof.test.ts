@@ -17,7 +17,7 @@ import { toBytes } from '../../../../src/core/planning/gitops/proof/tree.ts';
 import { diffSource, withField } from '../../../../src/core/planning/source-changes.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
-import { application as notes, byArgo, planEdit } from '../../../support/builders/gitops-files.ts';
+import { byArgo, application as notes, planEdit } from '../../../support/builders/gitops-files.ts';
 import { serve } from '../../../support/connectors/helpers.ts';
 import { type Files, startGitHost, token, writeFiles } from '../../../support/fakes/git-host.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
@@ -183,7 +183,7 @@ test.for<[string, Setup]>([
     }),
   ],
 ])('proves %s', async ([, setup]) => {
-  expect(await prove(setup)).toMatchObject({ verdict: 'proven' });
+  expect(await prove(setup)).toMatchObject({ status: 'proven' });
 });
 
 test.for<[string, Setup, RegExp]>([
@@ -225,7 +225,7 @@ test.for<[string, Setup, RegExp]>([
     /breaks Application prod/,
   ],
 ])('disproves an edit with %s', async ([, setup, reason]) => {
-  expect(await prove(setup)).toEqual({ verdict: 'disproved', reason: expect.stringMatching(reason) });
+  expect(await prove(setup)).toEqual({ status: 'disproved', reason: expect.stringMatching(reason) });
 });
 
 const applicationSet = {
@@ -244,7 +244,7 @@ function withSet(name: string): Setup {
 }
 
 test("proves an edit in a path that determines the name of an ApplicationSet's Application", async () => {
-  expect(await prove(withSet('cart-{{.env}}'))).toMatchObject({ verdict: 'proven' });
+  expect(await prove(withSet('cart-{{.env}}'))).toMatchObject({ status: 'proven' });
 });
 
 const withKustomization = (fields: object): Setup => ({
@@ -291,7 +291,7 @@ test.for<[string, Setup, RegExp]>([
   ['prints too much', withChart({ 'chart/templates/big.yaml': '# {{ repeat 17000000 "x" }}' }), /more than 16 MiB/],
   ['needs too much memory', withChart({ 'chart/templates/big.yaml': '{{ until 200000000 | len }}' }), /768 MiB/],
 ])('does not prove a source that %s', async ([, setup, reason]) => {
-  expect(await prove(setup)).toMatchObject({ verdict: 'unproven', reason: expect.stringMatching(reason) });
+  expect(await prove(setup)).toMatchObject({ status: 'unproven', reason: expect.stringMatching(reason) });
 });
 
 test('proves the edit of a generated ConfigMap, although that changes its name', async () => {
@@ -301,7 +301,7 @@ test('proves the edit of a generated ConfigMap, although that changes its name',
   const metadata = { name: 'cart-8f8ttffh6m', namespace: 'shop', ...argo };
   const live = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { LIMIT: '64Mi' } };
   const subject = { live, planned: diffSource(live, { ...live, data: { LIMIT: '128Mi' } }) };
-  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ verdict: 'proven' });
+  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ status: 'proven' });
 });
 
 test('proves a revert that points a workload at an earlier generation of its ConfigMap', async () => {
@@ -318,7 +318,7 @@ test('proves a revert that points a workload at an earlier generation of its Con
   };
   const live = consumer('cart-8f8ttffh6m', { namespace: 'shop', ...argo });
   const subject = { live, planned: diffSource(consumer('cart-8f8ttffh6m'), consumer('cart-fg584tc8km')) };
-  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ verdict: 'proven' });
+  expect(await prove({ files, edit: 'prod/kustomization.yaml', subject })).toMatchObject({ status: 'proven' });
 });
 
 test('a chart reaches no server and no cluster', async () => {
@@ -328,7 +328,7 @@ test('a chart reaches no server and no cluster', async () => {
     'chart/templates/probe.yaml':
       '{{ if or (getHostByName "localhost") (lookup "v1" "Secret" "" "") }}{{ fail "reached" }}{{ end }}',
   });
-  expect(await prove(setup)).toMatchObject({ verdict: 'proven' });
+  expect(await prove(setup)).toMatchObject({ status: 'proven' });
   expect(server.requests).toEqual([]);
 });
 
@@ -366,10 +366,10 @@ test('proves inline values through a Flux Kustomization and a published chart, u
     object('source', 'GitRepository', 'git', { url }),
   ];
   const setup = { files, edit: 'base/cart.yaml', owners, marks: flux('helm', 'cart') };
-  expect(await prove(setup)).toMatchObject({ verdict: 'proven' });
+  expect(await prove(setup)).toMatchObject({ status: 'proven' });
   expect(
     await prove({ ...setup, files: { ...files, 'test/kustomization.yaml': 'resources: [../base]' } }),
-  ).toMatchObject({ verdict: 'disproved' });
+  ).toMatchObject({ status: 'disproved' });
   const valuesFrom = [{ kind: 'ConfigMap', name: 'values' }];
   const sharing = ['cart', 'worker'].map((name) =>
     object('helm', 'HelmRelease', name, { chart: spec.chart, valuesFrom }, flux('kustomize', 'apps')),
@@ -386,11 +386,11 @@ test('proves inline values through a Flux Kustomization and a published chart, u
       files: { ...files, 'base/cart.yaml': [...sharing, values].map((item) => stringify(item)).join('---\n') },
       owners: [...sharing, ...owners.slice(1)],
     }),
-  ).toEqual({ verdict: 'disproved', reason: 'it also changes the values of HelmRelease worker' });
+  ).toEqual({ status: 'disproved', reason: 'it also changes the values of HelmRelease worker' });
   const suspended = files['base/cart.yaml'].replace('64Mi', '128Mi\n  suspend: true');
   expect(await prove({ ...setup, edit: { 'base/cart.yaml': suspended } })).toMatchObject({
     reason: expect.stringContaining('spec.suspend'),
-    verdict: 'disproved',
+    status: 'disproved',
   });
 });
 

@@ -68,6 +68,6 @@ test('an approver sees an image that was added to a patch, and cannot approve th
 test('the policy does not approve a plan whose patch has more than its changes', async () => {
   const fixture = await setupPendingApproval();
   await createAttacker(fixture, { store: fixture.ports.store }).addImage('patch');
-  expect(await evaluatePolicyStep.run(fixture.ports, fixture.input())).toMatchObject({ verdict: 'refuse' });
+  expect(await evaluatePolicyStep.run(fixture.ports, fixture.input())).toMatchObject({ branch: 'refuse' });
   expect(await fixture.events()).toContain('authorization_refused');
 });

@@ -103,7 +103,7 @@ test('a new execution takes over from the stored state before the history of one
   const state = { verification: { result: { rounds: maxRoundsPerExecution - 1 } } };
   const ids = { tenant, incident: server.id, remediation: server.remediation, execution: server.remediation };
   expect(await verifyRecovery.run(server.ports, { ...ids, now: server.now(), state })).toMatchObject({
-    verdict: 'done',
+    branch: 'done',
   });
   await server.reach('recovered');
   expect(await server.getCounts()).toMatchObject({ attempts: 1, successes: 1 });

@@ -104,14 +104,14 @@ test("a policy's approval does not outlast a use of the kill switch", async () =
 
 test('an approved plan does not run on evidence that could not be read', async () => {
   const { plan } = (await startWithPlan()).proposal;
-  const { verdict } = checkPreconditions({
+  const { branch } = checkPreconditions({
     plan,
     results: [{ is: 'unknown', message: 'the pods could not be listed' }],
     policy: { verdict: 'needs_approval', reason: '' },
     approved: computePlanHash(plan, undefined),
     stopped: false,
   });
-  expect(verdict).toBe('unknown');
+  expect(branch).toBe('unknown');
 });
 
 test('the strictest of two freezes applies', async () => {

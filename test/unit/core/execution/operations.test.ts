@@ -183,7 +183,7 @@ describe('executing an operation', () => {
     ['the first attempt', 'refused', 'refused'],
     ['a retry', 'failed', 'partial'],
     ['a poll', 'failed', 'partial'],
-  ])('if %s is rejected, the step is %s and the execution is %s', async ([attempt, outcome, verdict]) => {
+  ])('if %s is rejected, the step is %s and the execution is %s', async ([attempt, outcome, branch]) => {
     const { fixture, proposal, tryExecute, real, record } = await setup();
     const now = fixture.server.now();
     if (attempt !== 'the first attempt') await tryExecute('forward', withPatchError(real, 'Unavailable', 'after'));
@@ -194,7 +194,7 @@ describe('executing an operation', () => {
     const get = () => Promise.reject(new MendgateError('Forbidden', 'access was revoked', 'Grant it again.'));
     const ports = { ...fixture.ports, clusters: { open: async () => ({ ...real, get }) } };
     const end = await executeNextStep(ports, proposal, now, { freeze: undefined, lapse: undefined });
-    expect(end).toMatchObject({ verdict, message: expect.stringContaining('access was revoked') });
+    expect(end).toMatchObject({ branch, message: expect.stringContaining('access was revoked') });
     expect(await record('forward')).toMatchObject({ outcome });
   });
 

@@ -15,7 +15,7 @@ describe('without a decision', () => {
     const before = fixture.server.rowCounts();
     const output = await readDecision.run(fixture.ports, fixture.input());
     // Four hours for a medium-risk plan, plus the one-minute margin.
-    expect(output).toMatchObject({ verdict: 'pending', waitSeconds: 14_460 });
+    expect(output).toMatchObject({ branch: 'pending', waitSeconds: 14_460 });
     expect(fixture.server.rowCounts()).toEqual(before);
   });
 
@@ -28,7 +28,7 @@ describe('without a decision', () => {
       kept: fixture.server.rowCounts(),
     };
     expect(await readDecisionAt(fixture, addSeconds(fixture.initialRequest.expiresAt, -0.001))).toMatchObject({
-      verdict: 'pending',
+      branch: 'pending',
       waitSeconds: 61,
     });
     expect({
@@ -45,43 +45,43 @@ describe('returns the stored decision', () => {
       'approved',
       (fixture) => fixture.approve(),
       -1,
-      { verdict: 'approved', approvalRequest: 'approved', outcome: 'pending' },
+      { branch: 'approved', approvalRequest: 'approved', outcome: 'pending' },
     ],
     [
       'approved in time but read after the expiry',
       (fixture) => fixture.approve(),
       3600,
-      { verdict: 'approved', approvalRequest: 'approved', outcome: 'pending' },
+      { branch: 'approved', approvalRequest: 'approved', outcome: 'pending' },
     ],
     [
       'rejected',
       (fixture) => fixture.reject(),
       -1,
-      { verdict: 'rejected', approvalRequest: 'rejected', outcome: 'rejected' },
+      { branch: 'rejected', approvalRequest: 'rejected', outcome: 'rejected' },
     ],
     [
       'expired exactly at the expiry time',
       async () => {},
       0,
-      { verdict: 'expired', approvalRequest: 'expired', outcome: 'expired' },
+      { branch: 'expired', approvalRequest: 'expired', outcome: 'expired' },
     ],
     [
       'expired with an open question',
       (fixture) => fixture.updateRequest({ status: 'info_needed' }),
       1,
-      { verdict: 'expired', approvalRequest: 'expired', outcome: 'expired' },
+      { branch: 'expired', approvalRequest: 'expired', outcome: 'expired' },
     ],
     [
       'superseded by another plan',
       (fixture) => fixture.updateRequest({ status: 'superseded' }),
       -1,
-      { verdict: 'withdrawn', approvalRequest: 'superseded', outcome: 'withdrawn' },
+      { branch: 'withdrawn', approvalRequest: 'superseded', outcome: 'withdrawn' },
     ],
     [
       'withdrawn',
       (fixture) => fixture.updateRequest({ status: 'withdrawn' }),
       -1,
-      { verdict: 'withdrawn', approvalRequest: 'withdrawn', outcome: 'withdrawn' },
+      { branch: 'withdrawn', approvalRequest: 'withdrawn', outcome: 'withdrawn' },
     ],
   ];
   test.for(table)('%s', async ([, arrange, seconds, expected]) => {
@@ -91,14 +91,14 @@ describe('returns the stored decision', () => {
     const first = await readDecisionAt(fixture, now);
     const { value: approvalRequest } = await fixture.storedRequest();
     const { outcome } = await fixture.remediation();
-    expect({ verdict: first.verdict, approvalRequest: approvalRequest.status, outcome }).toEqual(expected);
+    expect({ branch: first.branch, approvalRequest: approvalRequest.status, outcome }).toEqual(expected);
     expect(approvalRequest.acknowledged).toBe(true);
-    expect((await fixture.proposal()).value.status).toBe(first.verdict);
+    expect((await fixture.proposal()).value.status).toBe(first.branch);
     // The callback row is deleted.
     expect(await fixture.outbox()).toEqual([]);
     const events = await fixture.events();
     expect(events.filter((event) => event === 'approval_resolved').length).toBe(1);
-    expect(events.includes('approval_expired')).toBe(first.verdict === 'expired');
+    expect(events.includes('approval_expired')).toBe(first.branch === 'expired');
 
     // A retry returns the same result and logs nothing.
     expect(await readDecisionAt(fixture, now)).toEqual(first);

@@ -70,7 +70,7 @@ type Row = [
   name: string,
   arrange: (fixture: ApprovalFixture, access: { denied: boolean }) => Promise<unknown>,
   expected: {
-    verdict: string;
+    branch: string;
     message: RegExp;
     proposal: string;
     remediation: object;
@@ -80,7 +80,7 @@ type Row = [
 ];
 const approvedRunning = { status: 'running', outcome: 'pending' };
 const stillPending = {
-  verdict: 'needs_approval',
+  branch: 'needs_approval',
   message: /requires approval/,
   proposal: 'waiting',
   remediation: { status: 'waiting', outcome: 'pending' },
@@ -89,7 +89,7 @@ const table: Row[] = [
   [
     'proceeds if approved and the preconditions are met',
     (fixture) => fixture.approve(),
-    { verdict: 'valid', message: /preconditions are met/, proposal: 'approved', remediation: approvedRunning },
+    { branch: 'valid', message: /preconditions are met/, proposal: 'approved', remediation: approvedRunning },
   ],
   [
     'withdraws the plan if the problem has not shown for a long time',
@@ -101,7 +101,7 @@ const table: Row[] = [
       fixture.server.advance(3600);
     },
     {
-      verdict: 'gone',
+      branch: 'gone',
       message: /./,
       proposal: 'withdrawn',
       remediation: { outcome: 'withdrawn', reason: expect.stringContaining('the problem no longer shows') },
@@ -116,7 +116,7 @@ const table: Row[] = [
       fixture.server.advance(120);
     },
     {
-      verdict: 'changed',
+      branch: 'changed',
       message: /./,
       proposal: 'invalidated',
       remediation: { status: 'planning', outcome: 'pending' },
@@ -130,7 +130,7 @@ const table: Row[] = [
       access.denied = true;
     },
     {
-      verdict: 'unknown',
+      branch: 'unknown',
       message: /cart: forbidden/,
       proposal: 'approved',
       remediation: { outcome: 'failed', reason: expect.stringContaining('could not revalidate') },
@@ -143,7 +143,7 @@ const table: Row[] = [
       await fixture.server.send('PUT', '/api/v1/kill-switch', { as: 'ada', body: { stopped: true } });
     },
     {
-      verdict: 'changed',
+      branch: 'changed',
       message: /kill switch was turned on/,
       proposal: 'invalidated',
       remediation: { status: 'planning', outcome: 'pending' },
@@ -157,7 +157,7 @@ const table: Row[] = [
       await putPolicy(fixture, withAutoApproval);
       await fixture.server.send('PUT', '/api/v1/kill-switch', { as: 'ada', body: { stopped: true } });
     },
-    { verdict: 'stopped', message: /kill switch/, proposal: 'waiting', remediation: { outcome: 'stopped' } },
+    { branch: 'stopped', message: /kill switch/, proposal: 'waiting', remediation: { outcome: 'stopped' } },
   ],
   [
     'replans if the stored plan was modified after approval',
@@ -168,7 +168,7 @@ const table: Row[] = [
       await fixture.updateProposal({ plan: JSON.parse(text) as typeof value.plan });
     },
     {
-      verdict: 'changed',
+      branch: 'changed',
       message: /not the one that was approved/,
       proposal: 'invalidated',
       remediation: { status: 'planning' },
@@ -182,7 +182,7 @@ const table: Row[] = [
       await fixture.updateRequest({ planHash: '0'.repeat(64) });
     },
     {
-      verdict: 'changed',
+      branch: 'changed',
       message: /not the one that was approved/,
       proposal: 'invalidated',
       remediation: { status: 'planning' },
@@ -211,7 +211,7 @@ const table: Row[] = [
       fixture.server.advance(120);
     },
     {
-      verdict: 'changed',
+      branch: 'changed',
       message: /./,
       proposal: 'invalidated',
       remediation: { status: 'planning' },
@@ -237,7 +237,7 @@ const table: Row[] = [
       await markAutoApproved(fixture);
       await putPolicy(fixture, withAutoApproval);
     },
-    { verdict: 'valid', message: /preconditions are met/, proposal: 'waiting', remediation: approvedRunning },
+    { branch: 'valid', message: /preconditions are met/, proposal: 'waiting', remediation: approvedRunning },
   ],
   ['requires approval if only the current policy does', (fixture) => markAutoApproved(fixture), stillPending],
   [
@@ -255,7 +255,7 @@ const table: Row[] = [
       const { dryRun } = (await fixture.proposal()).value;
       if (dryRun) await fixture.updateProposal({ dryRun: { ...dryRun, ok: false } });
     },
-    { verdict: 'refused', message: /policy does not allow/, proposal: 'approved', remediation: { outcome: 'refused' } },
+    { branch: 'refused', message: /policy does not allow/, proposal: 'approved', remediation: { outcome: 'refused' } },
   ],
 ];
 
@@ -267,12 +267,12 @@ describe('revalidatePreconditions', () => {
     const applied = fixture.server.appliedCount();
     const input = fixture.input();
     const first = await revalidatePreconditions.run(fixture.ports, input);
-    expect(first.verdict).toBe(expected.verdict);
+    expect(first.branch).toBe(expected.branch);
     const entry = (await fixture.server.log(fixture.incident)).findLast(
       (item) => item.event === 'preconditions_revalidated',
     );
     expect(entry?.detail).toMatchObject({
-      verdict: expected.verdict,
+      verdict: expected.branch,
       message: expect.stringMatching(expected.message),
     });
     // The evidence is stored so that the verdict can be reproduced.
@@ -299,7 +299,7 @@ describe('revalidatePreconditions', () => {
         },
       ),
     ]);
-    expect(await revalidatePreconditions.run(fixture.ports, input)).toMatchObject({ verdict: first.verdict });
+    expect(await revalidatePreconditions.run(fixture.ports, input)).toMatchObject({ branch: first.branch });
     expect(await fixture.events()).toEqual(events);
   });
 
@@ -316,6 +316,6 @@ describe('revalidatePreconditions', () => {
       }),
     ]);
     expect(tenant).not.toBe('another');
-    expect((await revalidatePreconditions.run(fixture.ports, fixture.input())).verdict).toBe('valid');
+    expect((await revalidatePreconditions.run(fixture.ports, fixture.input())).branch).toBe('valid');
   });
 });

@@ -31,16 +31,16 @@ export async function chooseEdit<T extends CandidateEdit>(
   for (const candidate of candidates.slice(0, maxCandidates)) {
     const proof = await prove(candidate.files).catch(
       (error): Proof => ({
-        verdict: 'unproven',
+        status: 'unproven',
         reason: toMendgateError(error).message,
         effects: [],
         mayBeShared: true,
       }),
     );
-    if (proof.verdict === 'disproved') {
+    if (proof.status === 'disproved') {
       const paths = candidate.files.map(({ path }) => path).join(', ');
       refusal ??= `rendering shows that the edit to ${paths} is wrong: ${proof.reason}`;
-    } else if (proof.verdict === 'unproven') {
+    } else if (proof.status === 'unproven') {
       if (candidate.undoes) {
         refusal ??= `rendering cannot prove the revert: ${proof.reason}`;
         continue;

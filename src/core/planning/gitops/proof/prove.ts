@@ -48,12 +48,12 @@ const renderedField =
  * is false only if it is known that no other environment reads the edited files.
  */
 export type Proof =
-  | { verdict: 'proven'; effects: RenderedEffect[] }
+  | { status: 'proven'; effects: RenderedEffect[] }
   | Disproof
-  | { verdict: 'unproven'; reason: string; effects: RenderedEffect[]; mayBeShared: boolean };
+  | { status: 'unproven'; reason: string; effects: RenderedEffect[]; mayBeShared: boolean };
 
 interface Disproof {
-  verdict: 'disproved';
+  status: 'disproved';
   reason: string;
 }
 
@@ -218,8 +218,8 @@ interface Findings {
 /** The result of every check. A check throws only if it cannot be made, which `proveEdit` reports as a gap. */
 type Outcome = Findings | Disproof;
 
-const disprove = (effect: string): Disproof => ({ verdict: 'disproved', reason: `it ${effect}` });
-const isDisproof = (result: object): result is Disproof => 'verdict' in result;
+const disprove = (effect: string): Disproof => ({ status: 'disproved', reason: `it ${effect}` });
+const isDisproof = (result: object): result is Disproof => 'status' in result;
 const collectFindings = (...parts: Partial<Findings>[]): Findings => ({
   differences: parts.flatMap(({ differences = [] }) => differences),
   effects: parts.flatMap(({ effects = [] }) => effects),
@@ -283,8 +283,8 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
     findings = outcome.differences.length > 0 ? collectFindings(outcome, findings) : collectFindings(findings, outcome);
   }
   const { effects, gaps } = findings;
-  if (gaps[0] === undefined) return { verdict: 'proven', effects };
-  return { verdict: 'unproven', reason: gaps[0], effects, mayBeShared: others.sources.length + others.gaps.length > 0 };
+  if (gaps[0] === undefined) return { status: 'proven', effects };
+  return { status: 'unproven', reason: gaps[0], effects, mayBeShared: others.sources.length + others.gaps.length > 0 };
 }
 
 /** Checks that a source that does not deploy the object renders the same with the edit. */

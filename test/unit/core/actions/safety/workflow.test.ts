@@ -39,7 +39,7 @@ test('a refusal that appears after approval stops the plan', async () => {
     kind === 'LimitRange' ? [object(kind, 'sizes', { spec: { limits } })] : objects,
   );
 
-  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ verdict: 'changed' });
+  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ branch: 'changed' });
   expect((await fixture.remediation()).reason).toMatch(/safety check now refuses the plan: LimitRange sizes/);
   expect((await fixture.proposal()).value.status).toBe('invalidated');
 });
@@ -54,9 +54,9 @@ test('a warning that appears after approval is shown with a new plan', async () 
     }),
   );
 
-  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ verdict: 'changed' });
+  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ branch: 'changed' });
   expect((await fixture.remediation()).reason).toContain('needs a new approval');
-  expect(await replan.run(ports, fixture.input())).toEqual({ verdict: 'planned' });
+  expect(await replan.run(ports, fixture.input())).toEqual({ branch: 'planned' });
   await dryRunPlan.run(fixture.ports, fixture.input());
   await evaluatePolicyStep.run(ports, fixture.input());
   const key = keys.proposal(tenant, fixture.incident, (await fixture.remediation()).proposal);
@@ -68,7 +68,7 @@ test('a warning that appears after approval is shown with a new plan', async () 
   expect(listNotices(proposal).filter(({ text }) => text.includes('unavailable during the rollout'))).toHaveLength(1);
   // The new plan has the warning, so it is not replaced again.
   fixture.server.advance(1);
-  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ verdict: 'needs_approval' });
+  expect(await revalidatePreconditions.run(ports, fixture.input())).toEqual({ branch: 'needs_approval' });
 });
 
 test.each([
