@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { sweep } from '../../../../src/core/steps/sweep.ts';
 import { abortExecution } from '../../../../src/runtime/local/migration.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 
-const approve = async (server: HttpTestServer, request: ApprovalRequest) =>
+const approve = async (server: HttpTestServer, request: PendingRequest) =>
   (await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } })).status;
 const loseWorkflows = (server: HttpTestServer) => server.database.run('DELETE FROM executions');
-const stopWorkflow = (server: HttpTestServer, { remediation }: ApprovalRequest) =>
+const stopWorkflow = (server: HttpTestServer, { remediation }: PendingRequest) =>
   abortExecution(server.database, `remediation:${remediation}`, server.now());
 
 async function sweepAfter(server: HttpTestServer, seconds: number) {

@@ -256,6 +256,15 @@ describe('a command whose effect Mendgate cannot see', () => {
     expect((await loadItem(server.ports.store, schemas.verification, key))?.value.startedAt).toBe(reportedAt);
   });
 
+  test('is verified after its report although its workflow was lost', { tags: ['slow'] }, async () => {
+    const server = await startUserStepServer({ wrapPorts: withCommand });
+    const request = await server.openApprovalRequest();
+    server.database.run('DELETE FROM executions');
+    await setMemoryLimit(server, '512Mi');
+    await server.report(request, 'ada');
+    expect([(await server.untilEnded()).status, server.listOwnWrites()]).toEqual(['recovered', []]);
+  });
+
   test('is not called a recovery on the word of a user', async () => {
     const server = await startUserStepServer({ wrapPorts: withCommand, config: inAssistantMode });
     await server.report(await server.openApprovalRequest(), 'ada', { output: 'Recovered.' });
