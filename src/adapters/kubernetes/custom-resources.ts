@@ -1,8 +1,8 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Capabilities } from '../../contracts/gitops/rendering.ts';
 import { formatGrantName, matchesGrantName } from '../../contracts/deployment/clusters.ts';
+import type { Capabilities } from '../../contracts/gitops/rendering.ts';
 import { getKindGroup, getShortKind, isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { type AnyKind, formatGroup, kinds, type OtherKind } from '../../contracts/kubernetes/core.ts';

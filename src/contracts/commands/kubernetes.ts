@@ -52,23 +52,28 @@ const nameManager = ({ proposal }: CommandLocation): string[] =>
 function renderPatch(step: PatchStep, ops: readonly PatchOp[], location: CommandLocation): string {
   const write = renderWrite(step, ops, location);
   if (step.appliedBy === undefined) return write;
-  const manager = step.isReplacement ? 'kubectl-replace' : 'kubectl-patch';
+  const manager = getManager(location, step.isReplacement ? 'replace' : 'patch');
   return chain(write, renderRelease(step.ref, location, manager, step.isSwap && step.appliedBy));
 }
 
+/** Returns the field manager of a subcommand. Without a proposal, that is the default of kubectl. */
+export function getManager({ proposal }: CommandLocation, subcommand: string): string {
+  if (proposal !== undefined) return formatOwnManager(proposal);
+  return subcommand === 'scale' || subcommand === 'rollout' ? 'kubectl' : `kubectl-${subcommand}`;
+}
+
 /**
- * Gives up the written fields as the executor does, so that the next server-side apply has no conflict.
+ * Gives up the fields that a manager has written, as the executor does, so that the next server-side apply has no conflict.
  *
- * @param defaultManager - The field manager of the write if it has no proposal.
  * @param applier - The field manager that gets them, if any does.
  */
-function renderRelease(ref: ObjectRef, location: CommandLocation, defaultManager: string, applier?: string): string {
-  const own = formatJson(location.proposal === undefined ? defaultManager : formatOwnManager(location.proposal));
+export function renderRelease(ref: ObjectRef, location: CommandLocation, manager: string, applier?: string): string {
+  const isOwn = `.manager == ${formatJson(manager)} and .operation == "Update"`;
   const program = [
-    `.metadata.managedFields | map(select(.manager == ${own}))[0] as $entry |`,
+    `.metadata.managedFields | map(select(${isOwn}))[0] as $entry |`,
     `($entry.fieldsV1 | del(."${releasedKey}")) as $fields |`,
     ...(applier === undefined ? [] : formatHandover(applier)),
-    `{metadata: {managedFields: map(select(.manager == ${own}).fieldsV1 = {"${releasedKey}": $fields})}}`,
+    `{metadata: {managedFields: map(select(${isOwn}).fieldsV1 = {"${releasedKey}": $fields})}}`,
   ];
   return [
     formatVerb('get', ref, location, '-o', 'json', '--show-managed-fields'),
@@ -155,7 +160,7 @@ function narrowTests(ops: readonly PatchOp[]): PatchOp[] {
 
 function renderCreation(step: CreateStep | DeleteStep, location: CommandLocation): string {
   const create = renderManifest(step, location);
-  return isRecreation(step) ? chain(create, renderRelease(step.ref, location, 'kubectl-create')) : create;
+  return isRecreation(step) ? chain(create, renderRelease(step.ref, location, getManager(location, 'create'))) : create;
 }
 
 function renderManifest({ ref, manifest = {} }: CreateStep | DeleteStep, location: CommandLocation): string {

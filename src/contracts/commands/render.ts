@@ -1,11 +1,13 @@
+import type { ObjectRef } from '../kubernetes/core.ts';
 import { hasRollback, type PlanStep } from '../remediation/step.ts';
 import { renderAwsStep } from './aws.ts';
 import { renderRequest } from './connections.ts';
 import { renderDockerStep } from './docker.ts';
 import { renderHelmChange } from './helm.ts';
-import { renderKubernetesStep } from './kubernetes.ts';
+import { getManager, renderKubernetesStep, renderRelease } from './kubernetes.ts';
 import type { CommandLocation } from './location.ts';
 import { renderProgram } from './programs.ts';
+import { chain } from './shell.ts';
 
 /**
  * Renders what a user pastes into bash or zsh to run a step or to undo it. It can have several lines. The step may be
@@ -21,6 +23,8 @@ export function renderCommand(
   if (step.type === 'command') {
     const command = direction === 'forward' ? step.command : step.undo;
     const text = command && renderProgram(command, step.ref, location);
+    if (text && step.appliedBy !== undefined && command.program === 'kubectl')
+      return chain(text, renderRelease(step.ref as ObjectRef, location, getManager({}, command.args[0] ?? '')));
     // A read has no warning, and its author can make it print an escape sequence, which can replace the user's clipboard.
     return text && step.effect === 'read_only' ? `(set -o pipefail; ${text} 2>&1 | cat -v)` : text;
   }

@@ -78,7 +78,7 @@ export function listLastingChanges(context: PlanContext, showsCommands: boolean)
   return [
     ...commands.map((text) => ({ label: 'To keep the fix, run this after it', text })),
     ...pullRequests.flatMap(({ pullRequest, fileDiff, effects = [] }) => [
-      { label: `To keep the fix in ${pullRequest.repository}`, text: fileDiff.trimEnd(), isDiff: true },
+      { label: `To keep the fix in ${pullRequest.repository}`, text: fileDiff.trimEnd() },
       { label: 'Other effects of that edit', text: effects.map(formatEffect).join('\n') },
     ]),
   ];

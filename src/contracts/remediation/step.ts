@@ -222,6 +222,8 @@ export const CommandStep = StepBase.extend({
   command: Command.optional(),
   /** Only a user runs it. */
   undo: Command.optional(),
+  /** Set if kubectl edits `ref`, which this field manager deploys with server-side apply. */
+  appliedBy: z.string().optional(),
   /** What can be lost, in the words of its author. */
   loss: z.string().optional(),
   /** What the command guard has noticed in the command, as sentences that do not quote it. */

@@ -2,7 +2,7 @@ import { labelField } from '../../contracts/changes/field-label.ts';
 import { hasRawParams, isRevertAction } from '../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { Json } from '../../contracts/common/json.ts';
-import { formatResource, nameResource } from '../../contracts/common/resource.ts';
+import { nameResource } from '../../contracts/common/resource.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { simulationNote } from '../../contracts/deployment/simulation.ts';
@@ -117,10 +117,6 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
   if (stale !== undefined) return { refused: stale };
   const isUnmanaged = survivesReconciliation(action.id) || context.target.kind === 'Node';
   const manager = isUnmanaged ? undefined : findManager(draft, context);
-  if (manager?.isGitOps && options.chosenBy === 'runbook')
-    return {
-      refused: `${formatResource(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
-    };
 
   const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
   const decision = isFromLlm ? { confidence: analysis.confidence, stopgap: call.stopgap } : opinion;
@@ -356,6 +352,7 @@ export function describeRollback(steps: readonly PlanStep[]): string | undefined
 function describeStepRollback(step: PlanStep): string {
   const name = `${step.ref.kind} ${step.ref.name}`;
   if (step.type === 'command') return `A user runs the undo of "${step.title}".`;
+  if (step.type === 'runbook.step') return `Run the rollback of "${step.title}".`;
   if (step.type === 'kubernetes.create') return `Delete ${name}.`;
   if (step.type === 'kubernetes.delete') return `Create ${name} again from its saved manifest.`;
   const restore = `Restore the previous values of ${name}, unless another client has made a conflicting edit.`;

@@ -22,10 +22,10 @@ import { ensureClient } from '../../../tools/clients/install.ts';
 import { ensureRenderers } from '../../../tools/gitops/install.ts';
 import { createWorkloadClient, pollUntil } from '../../../tools/k8s/kube.ts';
 import { type Gitea, startGitea } from '../../../tools/node/gitea.ts';
-import { serve } from '../../support/connectors/helpers.ts';
 import { faults, healthyDeployment } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, createAppNamespace, waitForSymptom } from '../../support/cluster/helpers.ts';
 import { type ClusterServer, startClusterServer, useControlPlane } from '../../support/cluster/server.ts';
+import { serve } from '../../support/connectors/helpers.ts';
 import { type Files, writeFiles } from '../../support/fakes/git-host.ts';
 import { paste, type Terminal } from '../../support/process/shell.ts';
 
@@ -293,3 +293,24 @@ test.for(['user', 'mendgate'])(
     expect((await read()).spec).toMatchObject({ ports: [{ port: 81 }] });
   },
 );
+
+test.for([
+  ['scale', 'deployment/cart', '--replicas=2'],
+  ['patch', 'deployment/cart', '--patch={"spec":{"replicas":2}}'],
+])("after a model's kubectl %s, the next apply has no conflict", async (args) => {
+  const ref = { kind: 'Deployment', namespace: `model-${args[0]}`, name: 'cart' };
+  const apply = `kubectl -n ${ref.namespace} apply --server-side -k ${writeFiles(overlay('256Mi'))}/app`;
+  await sh(`kubectl create namespace ${ref.namespace} && ${apply}`);
+  const step = {
+    title: 'Scale',
+    ref,
+    effect: 'reversible',
+    source: 'llm',
+    idempotent: true,
+    appliedBy: 'kubectl',
+  } as const;
+  await sh(renderCommand({ ...step, type: 'command', command: { program: 'kubectl', args } }, 'forward', {}));
+  expect((await readDeployment(ref.namespace)).spec?.replicas).toBe(2);
+  await sh(apply);
+  expect((await readDeployment(ref.namespace)).spec?.replicas).toBe(1);
+});

@@ -1,6 +1,9 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { findApplier } from '../../../contracts/kubernetes/field-managers.ts';
 import { nameDeployer, type Overwrite } from '../../../contracts/remediation/deployer.ts';
 import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { attachPullRequests, type PlanningPorts, planKeepSteps, proofSeconds } from '../gitops/plan-pull-requests.ts';
 import { listRepositories } from '../gitops/repositories.ts';
@@ -36,9 +39,12 @@ export async function attachSources(
   const fresh = { ...drafted, plan: omitSources(drafted.plan) };
   const inGit = await attachPullRequests(ports, fresh, caller);
   const proposal = (await findLiveFix(ports, fresh, inGit)) ?? inGit;
-  let { plan } = proposal;
   const targets = await readTargets(ports, proposal, undoesDeclaredFix);
   const objects = targets.map((target) => (target && 'object' in target ? target.object : undefined));
+  let plan: Plan = {
+    ...proposal.plan,
+    steps: proposal.plan.steps.map((step, index) => addApplier(step, objects[index])),
+  };
   for (const overwrite of listOverwrites(plan, targets)) {
     const kept = await keepInGit(ports, { ...proposal, plan }, overwrite, caller);
     const seconds = proofSeconds[caller];
@@ -48,6 +54,14 @@ export async function attachSources(
     plan = { ...next, overwrittenBy: [...(plan.overwrittenBy ?? []), { ...overwrite, ...how }] };
   }
   return { ...proposal, plan, planHash: computePlanHash(plan, proposal.cluster) };
+}
+
+/** A typed patch knows its applier from its draft. A command can edit another object than the one that it is about. */
+function addApplier(step: PlanStep, object: KubeObject | undefined): PlanStep {
+  if (step.type !== 'command' || step.command?.program !== 'kubectl' || object === undefined) return step;
+  const appliedBy = findApplier(object);
+  const isNamed = step.command.args.some((word) => word.split('/').at(-1) === step.ref.name);
+  return appliedBy !== undefined && isNamed ? { ...step, appliedBy } : step;
 }
 
 /** The plan of an edit is a copy of one that has been adapted. */
@@ -65,7 +79,8 @@ async function keepInGit(
 ): Promise<{ plan: Plan } | Pick<Overwrite, 'editProblem'>> {
   const placed = steps.flatMap(({ position: index, fields }) => {
     const step = proposal.plan.steps[index];
-    if (step?.type !== 'kubernetes.patch') return [];
+    // A pull request is a write by Mendgate too, so it keeps no change that Mendgate must never make.
+    if (step?.type !== 'kubernetes.patch' || isUserStep(step)) return [];
     return { index, step: toGitStep(step, nameDeployer(deployer), readChanges(step, fields)) };
   });
   if (!['helm', 'kubectl'].includes(deployer.tool) || placed.length < steps.length) return {};

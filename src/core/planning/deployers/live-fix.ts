@@ -1,7 +1,7 @@
 // Falls back to a live fix of a GitOps-managed object whose source is out of reach.
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { type GitStep, unwrapGitStep } from '../../../contracts/remediation/step.ts';
+import { type GitStep, type PlanStep, unwrapGitStep } from '../../../contracts/remediation/step.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
@@ -29,8 +29,8 @@ export async function findLiveFix(
   for (const step of commits) if (!(await keepsDrift(cluster, step).catch(() => false))) return undefined;
   const { plan } = drafted;
   // The direct write of an object includes the restart that a commit needs as a further step.
-  const isRepeated = ({ type, ref }: (typeof plan.steps)[number]) =>
-    type === 'kubernetes.patch' && commits.some((step) => toTargetKey(step.ref) === toTargetKey(ref));
+  const isRepeated = ({ type, ref, rollBackLast }: PlanStep) =>
+    type === 'kubernetes.patch' && rollBackLast && commits.some((step) => toTargetKey(step.ref) === toTargetKey(ref));
   const steps = plan.steps.filter((step) => !isRepeated(step)).map(unwrapGitStep);
   return { ...drafted, plan: { ...plan, steps, diff: renderDiff(steps), rollback: describeRollback(steps) } };
 }

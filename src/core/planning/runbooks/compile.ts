@@ -11,7 +11,7 @@ import {
   type SourcedCall,
 } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts';
-import { hasRollback, leaveToUser } from '../../../contracts/remediation/step.ts';
+import { hasRollback, isImpliedStep, leaveToUser } from '../../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
@@ -100,6 +100,10 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
     parts.push(await withName(check, compileCommand({ ...check, name: `Prerequisite: ${check.name}` }, context, true)));
   for (const step of definition.steps) parts.push(...(await withName(step, compileStep(step, context))));
   if (parts.length === 0) throw createRunbookError('the condition of every step is false');
+  if (parts.filter(({ steps }) => steps.some(({ type }) => type === 'git.change')).length > 1)
+    throw createRunbookError(
+      'several of its actions change objects that GitOps manages, and one commit cannot keep their order',
+    );
   const checks = [];
   for (const check of definition.verification) {
     const { connection, text } = await withName(check, bindCommand(check, context, true));
@@ -263,13 +267,19 @@ function listSources(params: ActionCall['params'], options: CompileOptions): Pla
   return Object.fromEntries(Object.keys(params).map((name) => [name, findSource(name)]));
 }
 
+/** The position of a commit counts from the start of its action, and must count from the start of the runbook. */
+function relinkCommit(step: PlanStep, _position: number, steps: readonly PlanStep[]): PlanStep {
+  if (step.type !== 'git.change' || step.committedBy === undefined) return step;
+  return { ...step, committedBy: steps.findIndex((other) => other.type === 'git.change' && !isImpliedStep(other)) };
+}
+
 function assemblePlan(
   { definition, runbook, target, values }: Context,
   params: ActionCall['params'],
   parts: readonly Part[],
 ): Plan {
   const id = toRunbookActionId(runbook.name);
-  const steps = parts.flatMap((part) => part.steps);
+  const steps = parts.flatMap((part) => part.steps).map(relinkCommit);
   const actions = parts.flatMap(({ action }) => action ?? []);
   const rollbacks = parts.flatMap(({ rollback }) => rollback ?? []).reverse();
   const risks = [definition.risk, ...actions.map(({ action }) => action.risk)];

@@ -12,6 +12,7 @@ import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/bu
 import { findContentViolation } from '../../../../src/core/planning/consistency/content.ts';
 import { findInconsistency } from '../../../../src/core/planning/consistency/find-inconsistency.ts';
 import { presentPlan } from '../../../../src/core/planning/diff.ts';
+import { toGitStep } from '../../../../src/core/planning/managed-objects.ts';
 import { compileRunbook } from '../../../../src/core/planning/runbooks/compile.ts';
 import { findRunbookViolation } from '../../../../src/core/planning/runbooks/consistency.ts';
 import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';
@@ -183,6 +184,21 @@ describe('the plan of a runbook', async () => {
   });
   const [command, pause, restarting] = plan.steps as [RunbookPlanStep, RunbookPlanStep, PatchStep];
   const findField = async (forged: Plan) => (await findRunbookViolation(forged, runbook, { definition, guard }))?.field;
+
+  test('may change objects that GitOps manages in one action, whose commit keeps its steps', async () => {
+    const commit = toGitStep(restarting, 'Flux (shop)', [{ path: ['spec', 'replicas'], after: 2 }]);
+    const compile = (steps: RunbookDefinition['steps']) =>
+      compileRunbook({
+        definition: { ...definition, steps },
+        runbook,
+        inputs: {},
+        guard,
+        describeConnection: async (name) => ({ name, type: 'ssh', address: 'web.example.com', readOnly: false }),
+        planAction: async () => ({ ...restart, steps: [commit, { ...commit, committedBy: 0 }] }),
+      });
+    expect((await compile(definition.steps)).steps.at(-1)).toMatchObject({ committedBy: 2 });
+    await expect(compile([...definition.steps, ...definition.steps])).rejects.toThrow('one commit cannot keep');
+  });
 
   test('is consistent as it was compiled', async () => {
     expect(await findField(plan)).toBeUndefined();

@@ -6,7 +6,7 @@ import { readField } from '../../source-changes.ts';
 import { ArgoOptions } from '../objects.ts';
 import { parseYaml } from '../sources/yaml.ts';
 import type { Overrides } from './kustomize.ts';
-import type { RenderSource } from './render.ts';
+import type { RenderSource } from './source.ts';
 import { cannotRender, readText, requirePath } from './tree.ts';
 
 const kustomizeKeys = ['namePrefix', 'nameSuffix', 'patches', 'components', 'namespace', 'replicas', 'commonLabels'];

@@ -21,16 +21,8 @@ import { parseYaml } from '../sources/yaml.ts';
 import { isDefinition, listItems, parseObjects, readObject } from './documents.ts';
 import { findKustomization } from './kustomize.ts';
 import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
-import {
-  attempt,
-  isChart,
-  isValuesFile,
-  listInputs,
-  listReferences,
-  type RenderSource,
-  renderSource,
-  splitDocuments,
-} from './render.ts';
+import { attempt, isChart, isValuesFile, listInputs, listReferences, renderSource, splitDocuments } from './render.ts';
+import type { RenderSource } from './source.ts';
 import { cannotRender, findPath, getDirectory, isWithin, listFiles, type RenderContext, readText } from './tree.ts';
 
 /** Bounds the parsing of one repository. */

@@ -19,7 +19,7 @@ import {
 import { toHelmValues, toOverrides } from './argo-options.ts';
 import { isExactVersion } from './helm.ts';
 import type { Overrides } from './kustomize.ts';
-import type { Place, RenderSource } from './render.ts';
+import type { Place, RenderSource } from './source.ts';
 import { cannotRender, requirePath } from './tree.ts';
 
 /** Resolves what an owner refers to. */

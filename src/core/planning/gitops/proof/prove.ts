@@ -34,7 +34,8 @@ import {
   type RepositoryInventory,
 } from './environments.ts';
 import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
-import { listInputs, type RenderSource, renderSource } from './render.ts';
+import { listInputs, renderSource } from './render.ts';
+import type { RenderSource } from './source.ts';
 import { cannotRender, memoize, type RenderContext, readText, withFiles } from './tree.ts';
 
 const maxOwners = 3;
