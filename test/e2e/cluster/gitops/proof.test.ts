@@ -138,7 +138,7 @@ test.for([
   ) as KubeObject;
   const commits = [{ ...files, [file]: stringify(overrides) }];
   const result = await planEdit([live, notes({ path })], [image, 'cart:1'], commits, { searchPath: ensureRenderers() });
-  expect(result).toMatchObject({ is: 'proven', edit: `${file}: ${line}` });
+  expect(result, result.reason).toMatchObject({ is: 'proven', edit: `${file}: ${line}` });
 });
 
 const limitOverride = stringify({ helm: { parameters: [{ name: 'limit', value: '64Mi' }] } });

@@ -290,6 +290,8 @@ function listSiblingReleases(tree: FileTree, source: RenderSource, known: readon
     .map((path) => ({
       ...source,
       label: path,
+      // Only the first override file is common to all Applications.
+      overrideFiles: source.overrideFiles?.slice(0, 1) ?? [],
       helm: { release: helm.release, isUpgrade: helm.isUpgrade, valueFiles: [...common, { path }] },
     }));
 }

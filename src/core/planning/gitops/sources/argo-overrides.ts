@@ -1,14 +1,12 @@
 // Edits `.argocd-source.yaml` and `.argocd-source-APP.yaml`, where Argo CD Image Updater writes its tags. They override
 // the Application and every other file.
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
-import type { SourceEdit } from '../../../../contracts/gitops/source.ts';
+import type { SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
+import { parseImage } from '../../../../contracts/kubernetes/image.ts';
 import { readField } from '../../source-changes.ts';
 import { findImageOverride } from '../objects.ts';
 import type { Attempt, Checkout } from './checkout.ts';
 import { isImage } from './images.ts';
-import { parseInlineValues } from './values/edit-values.ts';
-import { traceValues } from './values/trace.ts';
 import { parseYaml, setYamlValue } from './yaml.ts';
 
 /** Lists the ways to make changes in the override files, if one of them has the live values. */
@@ -37,23 +35,32 @@ function listImageEdits(content: Json | undefined, { changes }: SourceEdit): Ass
   return found.length === changes.length ? [assignments] : [];
 }
 
-function listParameterEdits(content: Json | undefined, edit: SourceEdit): Assignments[] {
+const maxCandidates = 4;
+
+/** Several parameters can have a live value. Rendering shows which of them sets the field. */
+function listParameterEdits(content: Json | undefined, { changes }: SourceEdit): Assignments[] {
   const parameters = readField(content, ['helm', 'parameters']);
   if (!Array.isArray(parameters)) return [];
-  return traceValues(parseInlineValues(parameters), edit).flatMap(({ changes }) => {
-    const assignments = changes
-      .filter(({ before, after }) => before !== after)
-      .map(({ path, after }) => ({
-        index: parameters.findIndex((item) => readField(item, ['name']) === formatFieldPath(path)),
-        after,
-      }));
-    if (assignments.some(({ index, after }) => index === -1 || after === undefined || typeof after === 'object'))
-      return [];
-    return [
-      assignments.map(({ index, after }) => ({
-        path: ['helm', 'parameters', String(index), 'value'],
-        value: String(after),
-      })),
-    ];
-  });
+  const matches = changes
+    .flatMap(listParts)
+    .map(([before, after]) =>
+      parameters.flatMap((item, index) =>
+        String(readField(item, ['value'])) === before
+          ? { path: ['helm', 'parameters', String(index), 'value'], value: after }
+          : [],
+      ),
+    )
+    .filter(({ length }) => length > 0);
+  const count = Math.min(maxCandidates, Math.max(0, ...matches.map(({ length }) => length)));
+  return Array.from({ length: count }, (_, rank) => matches.flatMap((found) => found[rank] ?? found.slice(0, 1)));
+}
+
+/** Lists the live and the planned text of what a parameter can hold: a value, or a part of an image. */
+function listParts(change: SourceChange): [before: string, after: string][] {
+  const { before, after } = change;
+  const [live, planned] = [parseImage(before), parseImage(after)];
+  const parts = isImage(change) ? (['name', 'tag', 'digest'] as const).map((key) => [live[key], planned[key]]) : [];
+  return [[before, after], ...parts]
+    .filter((pair) => pair[0] !== pair[1] && pair.every((value) => value !== undefined && typeof value !== 'object'))
+    .map(([old, next]) => [String(old), String(next)]);
 }
