@@ -1,3 +1,4 @@
+import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { findApprovalLapse, findRunbookLapse } from '../execution/authorization.ts';
 import { loadIncidentOperations, loadOperation, type Operation } from '../execution/operation-records.ts';
@@ -7,6 +8,7 @@ import { type DueStep, findDueStep, listFinalSteps } from '../incidents/final-st
 import { loadRemediations, requireIncident } from '../incidents/transitions.ts';
 import { assertOwnProposal, refuseUnauthorized } from '../incidents/unauthorized.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { checkGuardrails } from '../planning/guardrails.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
@@ -71,7 +73,7 @@ function reportFailure({ store }: StepPorts<typeof id>, { tenant, incident, now 
 /** As for a rollback, the policy is not evaluated again. */
 async function findObstacle(
   ports: StepPorts<typeof id>,
-  { proposal, earlier, direction }: DueStep,
+  { proposal, index, earlier, direction }: DueStep,
   starts: readonly string[],
   now: string,
 ): Promise<string | undefined> {
@@ -80,6 +82,10 @@ async function findObstacle(
   if (!(await loadOperation(ports.store, { proposal, index: 0, direction: 'forward' }))) return 'the plan has not run';
   const failed = earlier.find((record) => !hasSucceeded(record));
   if (failed) return `step ${failed.step + 1} did not succeed`;
+  if (listAllSteps(proposal.plan)[index]?.type === 'git.keep') {
+    const check = checkGuardrails(proposal.plan, (await ports.settings.read(proposal.tenant, 'guardrails')).value);
+    if (!check.ok) return check.message;
+  }
   const restore = (await loadItem(ports.store, schemas.restore, keys.restore(proposal.tenant)))?.value;
   if (restore && starts.some((at) => at <= restore.backupAt))
     return `this server was restored from a backup of ${restore.backupAt}, and the step may have run since then`;

@@ -107,7 +107,7 @@ test('the code that reads a repository is entered only through its parser tasks'
     .flatMap(([path, text]) => (isInside(path) ? [] : listImportedNames(path, text)))
     .filter(isInside)
     .map((name) => name.replace(/.*#/, ''));
-  const tasks = ['findEditTask', 'repeatEditTask'];
+  const tasks = ['findEditTask', 'repeatEditTask', 'findUpgradeTask'];
   // These are never given the content of a repository.
   const helpers = ['EditReply', 'cannotEdit', 'isPermitted', 'memoize', 'resolvePath', 'toLine'];
   const forLiveObjects = ['addNames', 'describeRelease', 'isImage', 'mergeValues', 'parseInlineValues', 'traceValues'];

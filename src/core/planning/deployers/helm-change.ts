@@ -21,7 +21,7 @@ import { memoize } from '../gitops/proof/tree.ts';
 import { listRepositories, openRepository } from '../gitops/repositories.ts';
 import { isInPodTemplate } from '../managed-objects.ts';
 import { diffObjectSource, withField } from '../source-changes.ts';
-import { findUpgradeTask, type UpgradeHost, type UpgradeSearch } from './find-upgrade.ts';
+import { findUpgradeTask, type UpgradeHost, type UpgradeSearch } from '../gitops/proof/find-upgrade.ts';
 import { hasSourceEquivalent, readChanges } from './helm-steps.ts';
 import { listAuthors, listSourceChanges, releaseSeconds } from './overwrites.ts';
 

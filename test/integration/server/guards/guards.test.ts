@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { executorPorts } from '../../../../src/contracts/deployment/wiring.ts';
+import { listAllSteps } from '../../../../src/contracts/remediation/plan.ts';
 import { PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
 import { isUserStep, PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import type { ExecutorPorts } from '../../../../src/core/execution/executors/executor.ts';
@@ -126,7 +127,7 @@ test.for(Object.entries<WritePath>(writePaths))('every guard holds for %s', asyn
   const { remediations, proposals } = await loadIncidentDetails(server.ports.store, await server.incident());
   expect(actual).toEqual({ ...expected, control: 'wrote' });
   expect(remediations.map(({ source }) => source.type)).toContain(path.source);
-  expect(proposals.flatMap(({ plan }) => plan.steps.map(({ type }) => type))).toContain(path.step);
+  expect(proposals.flatMap(({ plan }) => listAllSteps(plan).map(({ type }) => type))).toContain(path.step);
 });
 
 describe('the table has a row or a reason for', () => {

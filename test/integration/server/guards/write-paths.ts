@@ -262,13 +262,16 @@ export async function startWithRunbook(fields: object) {
   return { server, api, request: () => server.deliver(buildAlertmanagerPayload({ alertname: 'PrimaryDown' })) };
 }
 
-async function startGitSubmission(): Promise<Stage> {
+async function startGitSubmission(
+  mark: Record<string, string> = { 'argocd.argoproj.io/instance': 'shop' },
+  manager = 'argocd-controller',
+): Promise<Stage> {
   const server = await startHealthy();
   const metadata = { name: 'web', namespace: 'shop' };
-  const tracking = { op: 'add', path: '/metadata/labels', value: { 'argocd.argoproj.io/instance': 'shop' } } as const;
+  const tracking = { op: 'add', path: '/metadata/labels', value: mark } as const;
   await server.demo
     .cluster('executor')
-    .patch({ kind: 'Deployment', ...metadata }, [tracking], { dryRun: false, manager: 'argocd-controller' });
+    .patch({ kind: 'Deployment', ...metadata }, [tracking], { dryRun: false, manager });
   const manifest = stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2 } });
   const host = await startGitHost('deploy', { 'shop/web.yaml': manifest });
   onTestFinished(host.stop);
@@ -530,6 +533,22 @@ export const writePaths = {
     action: 'workload.scale',
     notApplicable: { ...alreadyApproved, ...withinOneStep },
     start: startGitSubmission,
+  },
+  'the pull request that keeps a live fix': {
+    source: 'submission',
+    step: 'git.keep',
+    write: 'git.pushBranch',
+    action: 'workload.scale',
+    routes: [],
+    notApplicable: { ...alreadyApproved, ...alreadyStarted },
+    allowed: { freeze: 'It only proposes a change that is already in effect.' },
+    async start() {
+      const { request, ...stage } = await startGitSubmission({ 'app.kubernetes.io/managed-by': 'Helm' }, 'helm');
+      await request?.({ user: 'rita' });
+      await stage.server.approve(await stage.server.nextRequest(), 'bob', 'ada');
+      await stage.server.pauseBefore('git.pushBranch');
+      return stage;
+    },
   },
   'a change in AWS': {
     ...submission,

@@ -1,22 +1,14 @@
 // Finds the chart of a Helm release, and the upgrade that makes some changes. It reads charts, so it runs in a parser process.
 import * as z from 'zod';
-import type { HelmChange, HelmChart } from '../../../contracts/remediation/helm.ts';
-import { defineRepositoryTask } from '../../platform/common/parser-task.ts';
-import type { FileTree, GitRepository, RenderSession } from '../../platform/ports/git.ts';
-import { fetchChart, listDependencies } from '../gitops/proof/helm.ts';
-import { openDependencies } from '../gitops/proof/open.ts';
-import type { Subject } from '../gitops/proof/prove.ts';
-import { isChart, renderSource } from '../gitops/proof/render.ts';
-import {
-  cannotRender,
-  getDirectory,
-  listFiles,
-  memoize,
-  type RenderContext,
-  readText,
-  requirePath,
-} from '../gitops/proof/tree.ts';
-import { parseYaml } from '../gitops/sources/yaml.ts';
+import type { HelmChange, HelmChart } from '../../../../contracts/remediation/helm.ts';
+import { defineRepositoryTask } from '../../../platform/common/parser-task.ts';
+import type { FileTree, GitRepository, RenderSession } from '../../../platform/ports/git.ts';
+import { fetchChart, listDependencies } from './helm.ts';
+import { openDependencies } from './open.ts';
+import type { Subject } from './prove.ts';
+import { isChart, renderSource } from './render.ts';
+import { cannotRender, getDirectory, listFiles, memoize, type RenderContext, readText, requirePath } from './tree.ts';
+import { parseYaml } from '../sources/yaml.ts';
 import { findParameters, type OpenChart } from './helm-values.ts';
 
 /** The objects of a release, and one place that may have its chart. */

@@ -1,18 +1,18 @@
 // Finds the Helm values that make some changes. The values of a release are in a Secret, which Mendgate does not read. So
 // it finds the values that render the live fields, and those that render the planned ones, and sets those that differ.
-import { isRecord, type Json } from '../../../contracts/common/json.ts';
-import type { FieldPath, SourceChange } from '../../../contracts/gitops/source.ts';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import type { HelmParameter } from '../../../contracts/remediation/helm.ts';
-import { isJsonEqual } from '../../platform/common/json.ts';
-import { isChecksum, isVersionLabel } from '../generated-fields.ts';
-import { listDeviations, listDifferences } from '../gitops/proof/compare.ts';
-import { isDefinition, parseObjects } from '../gitops/proof/documents.ts';
-import type { Subject } from '../gitops/proof/prove.ts';
-import { memoize } from '../gitops/proof/tree.ts';
-import { addNames, describeRelease } from '../gitops/sources/release.ts';
-import { type Chart, traceValues } from '../gitops/sources/values/trace.ts';
-import { isSourceOf, readField } from '../source-changes.ts';
+import { isRecord, type Json } from '../../../../contracts/common/json.ts';
+import type { FieldPath, SourceChange } from '../../../../contracts/gitops/source.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { HelmParameter } from '../../../../contracts/remediation/helm.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import { isChecksum, isVersionLabel } from '../../generated-fields.ts';
+import { listDeviations, listDifferences } from './compare.ts';
+import { isDefinition, parseObjects } from './documents.ts';
+import type { Subject } from './prove.ts';
+import { memoize } from './tree.ts';
+import { addNames, describeRelease } from '../sources/release.ts';
+import { type Chart, traceValues } from '../sources/values/trace.ts';
+import { isSourceOf, readField } from '../../source-changes.ts';
 
 /** A chart with its default values. `render` returns its documents with some parameters. */
 export interface OpenChart extends Chart {
