@@ -50,7 +50,7 @@ const nameNextRun = (deployer: Deployer): string =>
   `the next ${deployer.tool === 'kubectl' ? '' : 'deployment of '}${nameDeployer(deployer)}`;
 
 function describeTemporary(plan: Plan, { deployer, steps, helm, editProblem }: Overwrite): string {
-  const changes = steps.flatMap((step) => listInstructions(plan, step));
+  const changes = steps.flatMap((step) => toInstruction(plan, step));
   const more = changes.length > maxChanges ? ', and the rest of the diff' : '';
   const remedy = helm
     ? `${helm.change.upgrade ? 'upgrade' : 'roll back'} the release with the plan's helm command`
@@ -59,13 +59,17 @@ function describeTemporary(plan: Plan, { deployer, steps, helm, editProblem }: O
   return `${capitalize(nameNextRun(deployer))} can undo it. To keep it, ${remedy}.${problem}`;
 }
 
-function listInstructions({ steps }: Plan, { position, fields }: UndeclaredStep): string[] {
+/** The diff has every field, so only a single one is named. */
+function toInstruction({ steps }: Plan, { position, fields }: UndeclaredStep): string[] {
   const step = steps[position];
   if (step === undefined) return [];
   const name = `${formatKind(step.ref.kind)} ${step.ref.name}`;
   if (step.type === 'kubernetes.create') return [`add ${name}`];
   if (step.type === 'kubernetes.delete') return [`remove ${name}`];
-  return fields.length > 0 ? fields.map((path) => `change ${formatFieldPath(path)} of ${name}`) : [`change ${name}`];
+  const [field, ...others] = fields;
+  return [
+    field && others.length === 0 ? `change ${formatFieldPath(field)} of ${name}` : `change ${name} as in the diff`,
+  ];
 }
 
 /** Lists what a user runs or reviews so that a fix lasts. Only a signed-in user gets a command. */

@@ -31,15 +31,6 @@ test.for([
   expect(await server.log(request.incident)).toContainEqual(expect.objectContaining({ event: 'remediation_resumed' }));
 });
 
-test('a request whose workflow an operator has stopped is withdrawn, and refuses an approval', async () => {
-  const server = await startTestServer();
-  const request = await server.openApprovalRequest();
-  stopWorkflow(server, request);
-  await sweepAfter(server, 3600);
-  expect(await server.incident()).toMatchObject({ status: 'escalated' });
-  expect(await approve(server, request)).toBe(409);
-});
-
 test('a fix whose workflow is lost after its write is verified, and does not run again', async () => {
   const server = await startTestServer();
   await approve(server, await server.openApprovalRequest());

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
 import { loadItems } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { abortExecution } from '../../../../src/runtime/local/migration.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 
@@ -123,8 +124,8 @@ test('withdraws an approval request whose workflow has ended', async () => {
   const server = await startTestServer();
   const approvalRequest = await server.openApprovalRequest();
   const name = `${approvalRequest.incident}.${approvalRequest.id}`;
-  // The execution is lost without an event. The sweep notices that it has missed the reminder.
-  server.database.run('DELETE FROM executions');
+  // The execution ends without an event. The sweep notices that it has missed the reminder.
+  abortExecution(server.database, `remediation:${approvalRequest.remediation}`, server.now());
   server.advance(1800 + 130);
   await server.until('the incident to end', () => findEndedIncident(server));
   expect((await server.send('GET', '/api/v1/approvals', { as: 'ada' })).body.items).toEqual([]);

@@ -122,7 +122,7 @@ test("times are in the terminal's time zone, except in JSON", async () => {
 
 test('an evidence gap counts toward the height of the screen', async () => {
   const directory = createTempDir();
-  const archive = repoPath('examples/incidents/two-faults.tar.gz');
+  const archive = repoPath('examples/incidents/memory-leak.tar.gz');
   execFileSync('tar', ['-xzf', archive, '-C', directory, '--strip-components=1']);
   writeFileSync(join(directory, 'broken.json'), '{');
   const { stdout } = await mendgate('diagnose', '--plan', '--snapshot', directory);

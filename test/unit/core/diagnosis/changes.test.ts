@@ -1015,7 +1015,9 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await recurs(10, appWithService('prices'))).toBe(false);
   expect(await recurs(70, appWithService('prices'))).toBe(false);
-  expect(await recurs(100, prices.objects)).toBe(true);
+  // A pod's problem may pass, so the next check confirms it.
+  expect(await recurs(100, prices.objects)).toBe(false);
+  expect(await recurs(110, prices.objects)).toBe(true);
 });
 
 it('verifies a revert after which the faulty ConfigMap is pruned, unless a workload still reads it', async () => {

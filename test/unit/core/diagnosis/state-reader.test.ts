@@ -98,7 +98,8 @@ test('a finding that only the log of an unlinked workload shows stays valid, and
   // A check that is too early to report a recovery reads only the related logs.
   const { indicators } = await check({ cluster: client, at: addSeconds(collectedAt, 1) });
   expect(indicators.find(({ kind }) => kind === 'cause')?.measurements.at(-1)?.is).not.toBe('bad');
-  expect(await watch({ cluster: client, at: addSeconds(collectedAt, 120) })).toBe(true);
+  await watch({ cluster: client, at: addSeconds(collectedAt, 120) });
+  expect(await watch({ cluster: client, at: addSeconds(collectedAt, 130) })).toBe(true);
 });
 
 test('an alert leads to the whole group of a shared cause, also without a known link between its workloads', async () => {
