@@ -4,24 +4,20 @@ import { convertBody, type Migration } from '../migration.ts';
 
 interface Setting {
   name: string;
-  document: { flapping?: { threshold: number } };
+  document: { flapping?: { threshold: number; windowSeconds: number } };
 }
 
-const earlierThreshold = 3;
-
-/** A window of at most a day would give an alert that flaps slowly a new incident each time. */
-function widenWindow(setting: Setting): object {
+/** The earlier defaults would give an alert that flaps slowly a new incident each time. A team's own values stay. */
+function replaceDefaults(setting: Setting): object {
   const { flapping } = setting.document;
   if (setting.name !== 'suppression' || flapping === undefined) return setting;
-  const threshold = flapping.threshold === earlierThreshold ? 2 : flapping.threshold;
-  return {
-    ...setting,
-    document: { ...setting.document, flapping: { ...flapping, threshold, windowSeconds: 604_800 } },
-  };
+  const threshold = flapping.threshold === 3 ? 2 : flapping.threshold;
+  const windowSeconds = flapping.windowSeconds === 3600 ? 604_800 : flapping.windowSeconds;
+  return { ...setting, document: { ...setting.document, flapping: { ...flapping, threshold, windowSeconds } } };
 }
 
 export const migrateFlapping: Migration = {
-  SETTING: convertBody(widenWindow),
+  SETTING: convertBody(replaceDefaults),
   // The times now count reports of the flapping, and each one doubles the pause before the next.
   INC: convertBody(({ refiredAt: _, ...incident }: { refiredAt?: string[] }) => incident),
 };

@@ -122,9 +122,12 @@ test("times are in the terminal's time zone, except in JSON", async () => {
 
 test('an evidence gap counts toward the height of the screen', async () => {
   const directory = createTempDir();
-  const archive = repoPath('examples/incidents/memory-leak.tar.gz');
+  const archive = repoPath('examples/incidents/wrong-database-port.tar.gz');
   execFileSync('tar', ['-xzf', archive, '-C', directory, '--strip-components=1']);
   writeFileSync(join(directory, 'broken.json'), '{');
+  // At this width, the observations alone would fill the screen.
+  vi.stubEnv('COLUMNS', '64');
+  onTestFinished(() => void vi.unstubAllEnvs());
   const { stdout } = await mendgate('diagnose', '--plan', '--snapshot', directory);
   expect(stdout).toContain('unreadable files: broken.json');
   expect(omitCommands(stdout).length, stdout).toBeLessThanOrEqual(40);

@@ -1009,15 +1009,15 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
   const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
   const restored = configMap('settings', { POOL_SIZE: '10' });
-  const { watch } = await measureFix(plan ?? expect.unreachable(), toMoment(0, broken.objects));
-  const recurs = (seconds: number, objects: KubeObject[]) =>
-    watch(toMoment(seconds, [...callers, ...objects, restored]));
+  const { check } = await measureFix(plan ?? expect.unreachable(), toMoment(0, broken.objects));
+  async function recurs(seconds: number, objects: KubeObject[]) {
+    const { indicators } = await check(toMoment(seconds, [...callers, ...objects, restored]));
+    return indicators.find(({ kind }) => kind === 'cause')?.measurements.at(-1)?.is === 'bad';
+  }
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await recurs(10, appWithService('prices'))).toBe(false);
   expect(await recurs(70, appWithService('prices'))).toBe(false);
-  // A pod's problem may pass, so the next check confirms it.
-  expect(await recurs(100, prices.objects)).toBe(false);
-  expect(await recurs(110, prices.objects)).toBe(true);
+  expect(await recurs(100, prices.objects)).toBe(true);
 });
 
 it('verifies a revert after which the faulty ConfigMap is pruned, unless a workload still reads it', async () => {

@@ -128,11 +128,11 @@ test('a file with a removed field is refused with its replacement, and one witho
 });
 
 test.each([
-  [3, 2],
-  [10, 10],
-])('a flapping setting with the threshold %i gets the new window, and the threshold %i', async (earlier, threshold) => {
-  const flapping = { threshold: earlier, windowSeconds: 3600, quietSeconds: 600 };
+  ['the defaults get the new ones', { threshold: 3, windowSeconds: 3600 }, { threshold: 2, windowSeconds: 604_800 }],
+  ["a team's own values stay", { threshold: 10, windowSeconds: 900 }, { threshold: 10, windowSeconds: 900 }],
+])('in the flapping setting, %s', async (_, earlier, expected) => {
+  const flapping = { ...earlier, quietSeconds: 600 };
   const { settings } = await migrate(6, saved('suppression', { ...defaults.suppression, flapping }));
   const { value } = await settings.read(tenant, 'suppression');
-  expect(value.flapping).toEqual({ threshold, windowSeconds: 604_800, quietSeconds: 600 });
+  expect(value.flapping).toEqual({ ...expected, quietSeconds: 600 });
 });
