@@ -149,6 +149,7 @@ test.each([
           ...cluster,
           list: async (listed, within, options) =>
             listed === kind ? (within === namespace ? [cache] : []) : cluster.list(listed, within, options),
+          get: async (ref) => (ref.kind === kind ? cache : cluster.get(ref)),
         };
       },
     },
