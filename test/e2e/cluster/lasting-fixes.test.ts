@@ -41,8 +41,8 @@ beforeAll(async () => {
   const bin = [ensureRenderers(), ensureClient('kubectl')].join(delimiter);
   const home = cleanups.adopt(writeFiles({}), (path) => rmSync(path, { recursive: true, maxRetries: 3 }));
   const kubeconfig = parse(readFileSync(controlPlane.kubeconfigs.admin, 'utf8'));
-  // A command names the context that the server reads with.
-  const contexts = [{ ...kubeconfig.contexts[0], name: 'reader' }];
+  // A command names the only context of a read-only server, and else the cluster.
+  const contexts = ['reader', 'prod'].map((name) => ({ ...kubeconfig.contexts[0], name }));
   writeFileSync(join(home, 'config'), stringify({ ...kubeconfig, contexts, 'current-context': 'reader' }), {
     mode: 0o600,
   });

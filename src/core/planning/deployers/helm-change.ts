@@ -17,11 +17,11 @@ import { runTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { hasSourceChecksum, isGenerated, isMendgateAnnotation } from '../generated-fields.ts';
 import { openRenderSession, type PlanningPorts, requireHead } from '../gitops/plan-pull-requests.ts';
+import { findUpgradeTask, type UpgradeHost, type UpgradeSearch } from '../gitops/proof/find-upgrade.ts';
 import { memoize } from '../gitops/proof/tree.ts';
 import { listRepositories, openRepository } from '../gitops/repositories.ts';
 import { isInPodTemplate } from '../managed-objects.ts';
 import { diffObjectSource, withField } from '../source-changes.ts';
-import { findUpgradeTask, type UpgradeHost, type UpgradeSearch } from '../gitops/proof/find-upgrade.ts';
 import { hasSourceEquivalent, readChanges } from './helm-steps.ts';
 import { listAuthors, listSourceChanges, releaseSeconds } from './overwrites.ts';
 

@@ -3,13 +3,13 @@ import * as z from 'zod';
 import type { HelmChange, HelmChart } from '../../../../contracts/remediation/helm.ts';
 import { defineRepositoryTask } from '../../../platform/common/parser-task.ts';
 import type { FileTree, GitRepository, RenderSession } from '../../../platform/ports/git.ts';
+import { parseYaml } from '../sources/yaml.ts';
 import { fetchChart, listDependencies } from './helm.ts';
+import { findParameters, type OpenChart } from './helm-values.ts';
 import { openDependencies } from './open.ts';
 import type { Subject } from './prove.ts';
 import { isChart, renderSource } from './render.ts';
 import { cannotRender, getDirectory, listFiles, memoize, type RenderContext, readText, requirePath } from './tree.ts';
-import { parseYaml } from '../sources/yaml.ts';
-import { findParameters, type OpenChart } from './helm-values.ts';
 
 /** The objects of a release, and one place that may have its chart. */
 export interface UpgradeSearch extends Pick<HelmChange, 'release' | 'namespace'> {

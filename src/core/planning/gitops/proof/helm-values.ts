@@ -6,13 +6,13 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { HelmParameter } from '../../../../contracts/remediation/helm.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { isChecksum, isVersionLabel } from '../../generated-fields.ts';
+import { isSourceOf, readField } from '../../source-changes.ts';
+import { addNames, describeRelease } from '../sources/release.ts';
+import { type Chart, traceValues } from '../sources/values/trace.ts';
 import { listDeviations, listDifferences } from './compare.ts';
 import { isDefinition, parseObjects } from './documents.ts';
 import type { Subject } from './prove.ts';
 import { memoize } from './tree.ts';
-import { addNames, describeRelease } from '../sources/release.ts';
-import { type Chart, traceValues } from '../sources/values/trace.ts';
-import { isSourceOf, readField } from '../../source-changes.ts';
 
 /** A chart with its default values. `render` returns its documents with some parameters. */
 export interface OpenChart extends Chart {
