@@ -1,18 +1,20 @@
 // Renders the change of a Helm release. Only Helm knows the release's revisions and chart, so the commands ask it.
+import { type Instant, toMillis } from '../common/time.ts';
 import type { HelmChange, HelmChart } from '../remediation/helm.ts';
 import { formatHelmParameter } from '../remediation/helm.ts';
 import type { CommandLocation } from './location.ts';
-import { formatScript, formatWords, requireOutput } from './shell.ts';
+import { describeStale, formatFailure, formatScript, formatWords, requireOutput } from './shell.ts';
 
 /** Renders the commands that make a change. Its undo is a rollback. */
 export function renderHelmChange(
-  { release, namespace, upgrade }: HelmChange,
+  { release, namespace, upgrade, unchangedSince }: HelmChange,
   direction: 'forward' | 'rollback',
   { context }: CommandLocation,
 ): string {
   const scope = [...(context ? ['--kube-context', context] : []), '-n', namespace];
   const helm: Helm = (verb, ...args) => formatWords('helm', ...scope, ...verb.split(' '), release, ...args);
-  if (upgrade === undefined || direction === 'rollback') return renderRollback(helm);
+  if (direction === 'rollback') return renderRollback(helm, release);
+  if (upgrade === undefined) return renderRollback(helm, release, unchangedSince);
   const options = formatWords('--reuse-values', ...upgrade.parameters.map(formatHelmParameter));
   const { chart } = upgrade;
   const mismatch = `Release ${release} has another chart than the plan expects, so nothing was changed.`;
@@ -26,13 +28,26 @@ type Helm = (verb: string, ...args: string[]) => string;
 const readRelease = (helm: Helm, template: string): string => helm('get all', '--template', template);
 
 /** A pipeline may have deployed the same manifests again, so the previous revision can have the fault too. */
-const renderRollback = (helm: Helm): string =>
-  formatScript(
+function renderRollback(helm: Helm, release: string, unchangedSince?: Instant): string {
+  // Helm takes a revision below 1 for the latest one.
+  const noRevision = `Release ${release} has no revision with other manifests, so nothing was changed.`;
+  return formatScript(
     `now=$(${helm('get manifest')}) &&`,
     `revision=$(${readRelease(helm, '{{.Release.Version}}')}) || exit`,
-    `while [[ $(${helm('get manifest', '--revision')} $revision) = "$now" ]]; do revision=$((revision - 1)); done`,
+    `while [[ $(${helm('get manifest', '--revision')} $revision) = "$now" ]]; do`,
+    `  ((--revision)) || ${formatFailure(noRevision)}`,
+    'done',
+    ...(unchangedSince ? [requireUnchanged(helm, release, unchangedSince)] : []),
     `${helm('rollback')} $revision`,
   );
+}
+
+/** Without this, a late rollback would undo another release, and a second one would bring the fault back. */
+function requireUnchanged(helm: Helm, release: string, since: Instant): string {
+  const isEarlier = `{{le .Release.Info.LastDeployed.Unix ${Math.floor(toMillis(since) / 1000)}}}`;
+  const message = describeStale(`Release ${release}`);
+  return requireOutput(`${readRelease(helm, isEarlier)} --revision $((revision + 1))`, 'true', message);
+}
 
 /** The label of an object can name a subchart, which must not replace the chart of its release. */
 function renderUpgrade(

@@ -44,12 +44,15 @@ export const chain = (...commands: string[]): string => commands.join(' &&\n');
 /** Joins statements in a subshell, so that `exit` and their variables do not affect the user's shell. */
 export const formatScript = (...statements: string[]): string => `(\n${indent(statements.join('\n'))}\n)`;
 
+/** Formats a statement for {@link formatScript} that ends it with a message. */
+export const formatFailure = (message: string): string => `{ ${formatWords('echo', message)} >&2; exit 1; }`;
+
 /**
  * Formats a statement for {@link formatScript} that ends it with a message, unless a command prints the expected word.
  * The command is not in double quotes, within which an interactive shell could expand a `!` from its history.
  */
 export const requireOutput = (command: string, expected: string, message: string): string =>
-  `[[ $(${command}) = ${expected} ]] ||\n  { ${formatWords('echo', message)} >&2; exit 1; }`;
+  `[[ $(${command}) = ${expected} ]] ||\n  ${formatFailure(message)}`;
 
 /** Says that a command was not run because its target is no longer as the plan expects. */
 export const describeStale = (target: string): string =>

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { Instant } from '../common/time.ts';
 
 /** A value on Helm's command line. The name and the value are escaped as `--set` needs it. */
 export const HelmParameter = z.object({ name: z.string(), value: z.string(), forceString: z.boolean().optional() });
@@ -21,6 +22,8 @@ export const HelmChange = z.strictObject({
   namespace: z.string(),
   /** Sets these values and keeps the others. Without it, the release is rolled back. */
   upgrade: z.strictObject({ chart: HelmChart, parameters: z.array(HelmParameter).min(1) }).optional(),
+  /** A rollback changes nothing if the release has got other manifests after this time. */
+  unchangedSince: Instant.optional(),
 });
 export type HelmChange = z.infer<typeof HelmChange>;
 

@@ -9,6 +9,7 @@ import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { formatOwnManager } from '../../../src/contracts/changes/change.ts';
+import { renderHelmChange } from '../../../src/contracts/commands/helm.ts';
 import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { describeChange } from '../../../src/contracts/decision/change.ts';
@@ -137,6 +138,21 @@ describe('Helm, with values that are only in the release', () => {
     await expectRecovery(reader, 'rollback');
     await sh(`${upgrade} --reuse-values`);
     expect(await readLimit('rollback')).toBe('256Mi');
+  });
+
+  test('a rollback changes nothing without an earlier revision, or after a later one', async () => {
+    const upgrade = `helm -n late upgrade --install shop ${writeFiles(chart('late'))}/chart`;
+    const rollBack = (unchangedSince = toInstant(Date.now())) =>
+      paste(renderHelmChange({ release: 'shop', namespace: 'late', unchangedSince }, 'forward', {}), 'bash', terminal);
+    await createAppNamespace(admin, 'late', 'cart');
+    await sh(upgrade);
+    expect((await rollBack()).stderr).toContain('has no revision with other manifests');
+    await sh(`${upgrade} ${tooSmall}`);
+    const releasedAt = Date.now();
+    await pollUntil('a later time', async () => Date.now() > releasedAt + 1000, wait);
+    expect((await rollBack(toInstant(releasedAt))).code).toBe(0);
+    expect((await rollBack(toInstant(releasedAt))).stderr).toContain('is not as the plan expects');
+    expect(await readLimit('late')).toBe('256Mi');
   });
 
   test('read-only: the step upgrades one value with the deployed version of a chart in Git', async () => {

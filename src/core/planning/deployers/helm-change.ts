@@ -1,5 +1,5 @@
 // Decides how a user makes the live changes of a plan in their Helm release.
-import { addSeconds, parseInstant } from '../../../contracts/common/time.ts';
+import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { SourceChange } from '../../../contracts/gitops/source.ts';
 import { toApiObject } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -52,7 +52,9 @@ export async function planHelmChange(
     return step && live ? listAuthors(live, step, plan) : [];
   });
   const undoesRelease = plan.reverses?.isLatestRelease && authors.every((by) => by === 'helm');
-  if (undoesRelease && (await isLastWrite(ports, proposal, deployer))) return { change: release, implied };
+  const unchangedSince = plan.reverses?.at && addSeconds(plan.reverses.at, releaseSeconds);
+  if (undoesRelease && unchangedSince && (await isUnchangedSince(ports, proposal, deployer, unchangedSince)))
+    return { change: { ...release, unchangedSince }, implied };
 
   const subjects = steps.flatMap(({ position, fields }) => {
     const [step, live] = [plan.steps[position], objects[position]];
@@ -70,11 +72,14 @@ export async function planHelmChange(
 /** The kinds in which a later revision of a release would most likely show. */
 const releaseKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'ConfigMap', 'Service', 'Ingress'] as const;
 
-/** Whether Helm has changed no object of a release since the change that a plan undoes. The history may not know that. */
-async function isLastWrite({ clusters }: PlanningPorts, proposal: Proposal, deployer: Deployer): Promise<boolean> {
-  const { reverses, target } = proposal.plan;
-  if (reverses?.at === undefined) return false;
-  const end = addSeconds(reverses.at, releaseSeconds);
+/** Whether Helm has changed no object of a release after a time. The history may not know that. */
+async function isUnchangedSince(
+  { clusters }: PlanningPorts,
+  proposal: Proposal,
+  deployer: Deployer,
+  end: Instant,
+): Promise<boolean> {
+  const { target } = proposal.plan;
   const cluster = await clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
   const lists = await Promise.all(releaseKinds.map((kind) => cluster.list(kind, target.namespace))).catch(
     () => undefined,
