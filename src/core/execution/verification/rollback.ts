@@ -1,7 +1,7 @@
 // A rollback or an undo is measured as a fix is, and gets a verdict of its own.
 
 import type { Instant } from '../../../contracts/common/time.ts';
-import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { haveSymptomsEnded, type Verification } from '../../../contracts/remediation/verification.ts';
 import { postponeStart } from './earlier-baseline.ts';
 import { createVerification } from './measure.ts';
 import { isBad, isConclusive, selectBefore, selectSince } from './timeline.ts';
@@ -36,6 +36,7 @@ export function describeRollbackResult(
   const details = canQuote && verdict !== 'pending' ? ` ${message}` : '';
   if (verdict !== 'still_failing' && verdict !== 'worse')
     return `Whether that restored the service is not known.${details}`;
+  if (fix !== undefined && haveSymptomsEnded(fix)) return 'The service is failing again without the fix.';
   const hadFault = fix?.indicators.some(
     ({ relation, measurements }) => relation === 'affected' && selectBefore(measurements).some(isBad),
   );

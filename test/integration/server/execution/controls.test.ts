@@ -235,7 +235,7 @@ describe('an undo', () => {
     expect(server.appliedCount()).toBe(1);
 
     await server.approve();
-    expect((await server.reach('escalated')).reason).toContain('That did not restore the service');
+    expect((await server.reach('escalated')).reason).toContain('The service is failing again without the fix.');
     await server.pass(3600);
     expect((await server.read())?.spec).toEqual(before?.spec);
     expect(await server.details()).toMatchObject({
@@ -257,7 +257,7 @@ describe('an undo', () => {
     await server.approve();
     await server.reach('escalated');
     expect(await server.details()).toMatchObject({
-      overview: { done: [expect.anything(), expect.stringMatching(/^Applied "Undo: Scale cart.*did not restore/)] },
+      overview: { done: [expect.anything(), expect.stringMatching(/^Applied "Undo: Scale cart.*is failing again/)] },
       controls: [],
     });
   });
