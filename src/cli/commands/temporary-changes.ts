@@ -3,7 +3,6 @@ import type { TemporaryChangeCommand } from '../../contracts/api/temporary-chang
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { addSeconds } from '../../contracts/common/time.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import {
   describeEnd,
@@ -16,7 +15,7 @@ import { fetchMatches, type ListOptions } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
-import { parseSeconds } from '../run-time.ts';
+import { parseRunTime } from '../run-time.ts';
 import { printPlanRequest } from './incident-lifecycle.ts';
 
 const createNoteOption = () => new Option('--note <text>', 'A note for the audit log');
@@ -51,11 +50,8 @@ export const temporaryCommand = defineCommand({
       usage: 'postpone <id> <time>',
       description: 'Postpone the next reminder by a duration, or to an RFC 3339 time',
       examples: ['incidents temporary postpone 3f9a1c2e 14d'],
-      run({ client, args: { id, time } }) {
-        const seconds = parseSeconds(time);
-        const until = seconds === undefined ? time : addSeconds(new Date().toISOString(), seconds);
-        return send(client, id, { command: 'postpone', until });
-      },
+      run: ({ client, args: { id, time } }) =>
+        send(client, id, { command: 'postpone', until: parseRunTime(time, new Date()).toISOString() }),
       print: (change) => printLine(formatChange(change)),
     }),
     defineCommand({

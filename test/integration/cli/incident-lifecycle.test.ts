@@ -21,6 +21,7 @@ test('lists, postpones, assigns and undoes a temporary change', { tags: ['slow']
     /^\w{8} {2}Deployment shop\/cart in demo\n {2}spec\.replicas changed from 2 to 6\n {2}It is a stopgap.*Owner: ada/s,
   );
   expect((await run('postpone', id, '2026-03-15T13:00:00+01:00')).stdout).toMatch(/Next reminder: 2026-03-1[56]/);
+  expect((await run('postpone', id, 'tomorrow')).stderr).toContain('"tomorrow" is not a time');
   expect((await run('assign', id, 'bob')).stdout).toContain('Owner: bob');
   expect((await run('accept', 'zzzz')).stderr).toContain('no open temporary change has the ID "zzzz"');
   expect((await run('undo', id)).stdout).toContain('Planned');
