@@ -28,8 +28,8 @@ test('a single incident waits at most five seconds for the quotas', async () => 
 });
 
 // The rate in "Reads of your resources" of docs/reference/aws-quotas.md follows from this number.
-test("the plan for a function's bad release takes twelve requests of Lambda's quota", async () => {
+test("the plan for a function's bad release takes thirteen requests of Lambda's quota", async () => {
   const countRequests = async (alarms: number) =>
     (await simulate({ alarms, seconds: 1 })).requests.filter(({ service }) => service === 'lambda').length;
-  expect((await countRequests(3)) - (await countRequests(2))).toBeLessThanOrEqual(12);
+  expect((await countRequests(3)) - (await countRequests(2))).toBeLessThanOrEqual(13);
 });

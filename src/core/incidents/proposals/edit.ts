@@ -7,7 +7,7 @@ import type { PlanEdit, Proposal } from '../../../contracts/remediation/remediat
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { checkPlan } from '../../planning/check-plan.ts';
 import { sourceReliability } from '../../planning/confidence.ts';
-import { attachSources } from '../../planning/deployers/attach.ts';
+import { attachDeployers } from '../../planning/deployers/attach.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { keys } from '../../platform/store/keys.ts';
@@ -54,7 +54,7 @@ async function draftEdit(ports: RunbookPorts, revision: Revision, edit: PlanEdit
   const built = await (runbook ? rebuildRunbook(ports, revision, runbook, edit) : rebuildAction(ports, revision, edit));
   if ('refused' in built) return toNextProposal(proposal, revision, built.refused);
   const plan = replaceChange(proposal.plan, built.plan);
-  return attachSources(ports, toNextProposal({ ...proposal, plan, edit, hasSuppliedInputs: true }, revision));
+  return attachDeployers(ports, toNextProposal({ ...proposal, plan, edit, hasSuppliedInputs: true }, revision));
 }
 
 /** A revision collects no evidence, so it keeps the cluster and alert revision of the proposal that it copies. */

@@ -9,7 +9,7 @@ import { requireApprover } from '../../approvals/approvers.ts';
 import { deriveApprovalId } from '../../approvals/requests.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
-import { attachSources } from '../../planning/deployers/attach.ts';
+import { attachDeployers } from '../../planning/deployers/attach.ts';
 import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -137,6 +137,6 @@ async function draftCall(
     .map(({ facts: { failing: _, ...facts }, ...change }) => ({ ...change, facts }));
   const plan = hasEnded(incident.status) ? { ...built.plan, preconditions: changes } : built.plan;
   return {
-    proposal: await attachSources(ports, createProposal(options, { plan, isSimulated }), { caller: 'request' }),
+    proposal: await attachDeployers(ports, createProposal(options, { plan, isSimulated }), { caller: 'request' }),
   };
 }

@@ -6,7 +6,7 @@ import { getIncidentScope } from '../../../contracts/tenancy/project.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { isResultUnknown } from '../../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
-import { attachSources, type SourcePorts } from '../../planning/deployers/attach.ts';
+import { attachDeployers, type SourcePorts } from '../../planning/deployers/attach.ts';
 import { checkLivePlan } from '../../planning/live-state.ts';
 import { type CompileOptions, compileRunbook } from '../../planning/runbooks/compile.ts';
 import { loadActiveVersion } from '../../planning/runbooks/store.ts';
@@ -43,7 +43,7 @@ export async function draftRunbookProposal(ports: RunbookPorts, options: Runbook
     const plan = await checkWholeRunbook(ports, located, await compile(ports, located));
     const inputs = { hasSuppliedInputs: chosen?.inputs !== undefined, inputError: chosen?.inputError };
     // Connections are real even if the incident is in a simulated cluster.
-    return { proposal: await attachSources(ports, createProposal(located, { plan, isSimulated: false, ...inputs })) };
+    return { proposal: await attachDeployers(ports, createProposal(located, { plan, isSimulated: false, ...inputs })) };
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;

@@ -4,6 +4,7 @@ import { nameDeployer, type Overwrite } from '../../../contracts/remediation/dep
 import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { attachPullRequests, type PlanningPorts, planKeepSteps, proofSeconds } from '../gitops/plan-pull-requests.ts';
 import { listRepositories } from '../gitops/repositories.ts';
@@ -24,22 +25,24 @@ export interface SourceOptions {
   caller?: keyof typeof proofSeconds;
   /** Set for the undo of a fix that its source has. The undo of any other fix returns to the source. */
   undoesDeclaredFix?: boolean;
+  /** What the plan was built from, which saves reads. */
+  evidence?: ClusterState;
 }
 
 /**
  * Adapts a drafted proposal to where the values of its targets are declared. Every proposal passes this last, whoever
  * wrote its plan.
  */
-export async function attachSources(
+export async function attachDeployers(
   ports: SourcePorts,
   drafted: Proposal,
   options: SourceOptions = {},
 ): Promise<Proposal> {
-  const { caller = drafted.submission ? 'request' : 'workflow', undoesDeclaredFix } = options;
+  const { caller = drafted.submission ? 'request' : 'workflow' } = options;
   const fresh = { ...drafted, plan: omitSources(drafted.plan) };
   const inGit = await attachPullRequests(ports, fresh, caller);
   const proposal = (await findLiveFix(ports, fresh, inGit)) ?? inGit;
-  const targets = await readTargets(ports, proposal, undoesDeclaredFix);
+  const targets = await readTargets(ports, proposal, options);
   const objects = targets.map((target) => (target && 'object' in target ? target.object : undefined));
   let plan: Plan = {
     ...proposal.plan,

@@ -16,7 +16,7 @@ import type { Scope } from '../../../diagnosis/scope.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { Selection } from '../../../learning/history.ts';
 import { reviseActionCalls, selectBestPlan } from '../../../learning/select.ts';
-import { attachSources } from '../../../planning/deployers/attach.ts';
+import { attachDeployers } from '../../../planning/deployers/attach.ts';
 import { findRecommended } from '../../../planning/opinions.ts';
 import { type Choice, type SelectOptions, toAlternative } from '../../../planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../planning/suggestions.ts';
@@ -55,7 +55,7 @@ export async function draftFindingProposal(
   const all = nameAlternatives(fix, [...(selected.alternatives ?? []), ...others]);
   const plan = await addUndoOfUselessFix(ports, fix, incident, now);
   const content = { ...selected, plan, isSimulated: options.isSimulated, ...(all.length > 0 && { alternatives: all }) };
-  return { proposal: await attachSources(ports, createProposal(options, content)) };
+  return { proposal: await attachDeployers(ports, createProposal(options, content), { evidence: options.cluster }) };
 }
 
 async function selectFindingPlan(ports: FindingPorts, options: DraftOptions) {

@@ -17,7 +17,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { checkReply, loadModelGuard } from '../../../llm/prose.ts';
 import { listSettings, toConfiguration } from '../../../llm/unknown-names.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../planning/build-plan.ts';
-import { attachSources } from '../../../planning/deployers/attach.ts';
+import { attachDeployers } from '../../../planning/deployers/attach.ts';
 import { addIntents } from '../../../planning/intent/intent.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { openResource, type TargetReader } from '../../collect/readers.ts';
@@ -64,7 +64,7 @@ export async function draftSubmittedProposal(
 
   const plan = attributePlan(result.plan, submission, await checkReason(ports, incident.tenant, submission, cluster));
   return {
-    proposal: await attachSources(
+    proposal: await attachDeployers(
       ports,
       createProposal(options, { plan, isSimulated: reader.isSimulated, submission }),
     ),

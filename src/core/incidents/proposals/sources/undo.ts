@@ -23,7 +23,7 @@ import { swapStep } from '../../../execution/inverse.ts';
 import { loadIncidentOperations } from '../../../execution/operation-records.ts';
 import { computeBlastRadius } from '../../../planning/blast-radius.ts';
 import { toSteps } from '../../../planning/build-plan.ts';
-import { attachSources } from '../../../planning/deployers/attach.ts';
+import { attachDeployers } from '../../../planning/deployers/attach.ts';
 import { renderDiff } from '../../../planning/diff.ts';
 import { checkLivePlan, fetchStepState } from '../../../planning/live-state.ts';
 import { adaptToManagers, survivesReconciliation } from '../../../planning/managed-objects.ts';
@@ -66,7 +66,7 @@ export async function draftUndoProposal(
     { plan, isSimulated: hasSimulationFlag(fix) },
   );
   const undoesDeclaredFix = fix.plan.steps.some(({ type }) => type === 'git.change');
-  return { proposal: await attachSources(ports, proposal, { caller: 'request', undoesDeclaredFix }) };
+  return { proposal: await attachDeployers(ports, proposal, { caller: 'request', undoesDeclaredFix }) };
 }
 
 /** Builds the plan that undoes a fix from the live objects. What the fix has undone of an earlier one stays undone. */
