@@ -22,7 +22,7 @@ export interface Escalation {
 }
 
 const flappingNotice =
-  'An alert keeps resolving and firing again. You will hear of it at once if it stays or anything changes, and otherwise less and less often.';
+  'An alert keeps resolving and firing again. You will hear of it if it lasts much longer than usual or anything changes, and otherwise less and less often.';
 
 type NewIncident = Omit<Incident, 'status' | 'reason'>;
 type Notified = NonNullable<Incident['notified']>;

@@ -2,7 +2,12 @@ import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { undoActionId } from '../../contracts/changes/revert.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { isHealthyAgain, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
+import {
+  awaitsOtherFault,
+  isHealthyAgain,
+  type OperationRecord,
+  type Proposal,
+} from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import { hasSucceeded } from '../execution/operations.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -56,11 +61,17 @@ export function findDueStep(records: Records): DueStep | undefined {
       ({ record, after, proposal, type }) =>
         !record &&
         after === toEnding(records.incident.status) &&
-        due.includes(proposal) &&
-        !(type === 'git.keep' && isTakenBack(proposal, records)),
+        (type === 'git.keep' ? isWorthKeeping(proposal, records) : due.includes(proposal)),
     )
   );
 }
+
+/** Whether a fix is still in effect and has helped, also in an earlier investigation or beside another fault. */
+const isWorthKeeping = (fix: Proposal, records: Records): boolean =>
+  !isTakenBack(fix, records) &&
+  records.remediations.some(
+    (item) => item.proposal === fix.id && (isHealthyAgain(item.outcome) || awaitsOtherFault(item)),
+  );
 
 /** Finds the pull request that would keep a fix which has been taken back, unless it is closed already. */
 function findWithdrawal(records: Records): DueStep | undefined {

@@ -56,7 +56,10 @@ describe.skipIf(dynoxideSkipReason).each(releasedFormats)('the table of format %
     const items = await readContent();
     expect(await readTableFormat(access)).toBe(dataFormat);
     expect(listStoredProblems(items.map((item) => ({ ...item, rev: 1 })))).toEqual([]);
-    const count = (all: readonly { type?: unknown }[], name: unknown) => all.filter(({ type }) => type === name).length;
+    // A request for a user's steps was a kind of approval request.
+    const toKind = (type: unknown) => (type === 'USERSTEPS' ? 'APPROVAL' : type);
+    const count = (all: readonly { type?: unknown }[], name: unknown) =>
+      all.filter(({ type }) => toKind(type) === toKind(name)).length;
     const lost = [...new Set(table.map(({ type }) => type))].filter((type) => count(items, type) < count(table, type));
     // The emails of an open request are sent again.
     expect(lost).toEqual(format === 4 ? ['NOTIFICATION'] : []);
