@@ -49,7 +49,7 @@ test('withdraws the approval request when the alert resolves, and plans again wh
   await server.reach('recovered');
   expect(server.announced()).toEqual(['Closed', 'Recovered']);
   expect(server.mailbox.at(-1)?.text).toMatch(
-    /\nFix: Recovered after ".*", approved by ada, at .* UTC\.\n +Before the fix, \d+ % of .* failed\. .*\nNext: .*deployment can undo it/,
+    /\nFix: Recovered after ".*", approved by ada, at .* UTC\.\n +Before the fix, \d+ % of .* failed\. .*\nNext: No action is needed/,
   );
   expect(server.appliedCount()).toBe(1);
 });
