@@ -44,7 +44,7 @@ test('follows a fix from its approval to the recovery', async () => {
       expect.stringMatching(/^Recovered after ".*", approved by ada, at .* UTC\.$/),
       expect.stringMatching(/^Before the fix, /),
     ],
-    next: { text: expect.stringContaining('the next deployment can undo it') },
+    next: { text: 'No action is needed.' },
   });
 });
 
