@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { checkShell } from '../../../src/core/policy/command-guard/shell.ts';
 import { allowed } from '../../../src/core/policy/command-guard/results.ts';
+import { checkShell } from '../../../src/core/policy/command-guard/shell.ts';
 import { identifier, unknownText } from '../../../src/core/policy/command-guard/words.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'mendgate-bash-'));

@@ -544,7 +544,7 @@ export const writePaths = {
     allowed: { freeze: 'It only proposes a change that is already in effect.' },
     async start() {
       const { request, ...stage } = await startGitSubmission({ 'app.kubernetes.io/managed-by': 'Helm' }, 'helm');
-      await request?.({ user: 'rita' });
+      await request?.({ user: 'rita', confirm: false });
       await stage.server.approve(await stage.server.nextRequest(), 'bob', 'ada');
       await stage.server.pauseBefore('git.pushBranch');
       return stage;
