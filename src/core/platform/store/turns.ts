@@ -1,4 +1,4 @@
-// Limits how many processes work on one target at a time, and lets a target rest after work that strained it.
+// Limits how many processes work on one target at a time, and lets a target rest after a slow or failed answer.
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { Turns } from '../../../contracts/store/items.ts';
 import type { Ports } from '../ports/ports.ts';
