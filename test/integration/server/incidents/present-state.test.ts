@@ -45,7 +45,7 @@ test('the present state follows a fix and its undo, whose verdict is reported on
   await server.approveUntil('escalated');
   const { now } = (await server.details()).overview;
   expect(now?.text).toMatch(/^cart (cannot roll out|is down)/);
-  expect(server.mailbox.filter(({ text }) => /did\s+not\s+restore/.test(text))).toMatchObject([
+  expect(server.mailbox.filter(({ text }) => /failing\s+again\s+without/.test(text))).toMatchObject([
     { text: expect.stringContaining(now?.text.slice(0, 20) ?? '') },
   ]);
 });
