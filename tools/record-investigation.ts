@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openDemoCluster } from '../src/adapters/demo/index.ts';
-import { toRecording } from '../src/adapters/demo/model/recording.ts';
+import { recordingStart, toRecording } from '../src/adapters/demo/model/recording.ts';
 import { createDemoMonitor } from '../src/adapters/demo/monitor.ts';
 import { readDefaultConfig } from '../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../src/adapters/secrets/aes-encryptor.ts';
@@ -43,7 +43,7 @@ for (const [name, task] of Object.entries(config.llm.tasks))
   Object.assign(task, { enabled: name === 'investigation', timeoutSeconds: 300, deadlineSeconds: 300 });
 
 // The clock stands still while the model works, so that a slow model reaches no time limit.
-let now = '2026-11-02T14:00:00.000Z';
+let now = recordingStart;
 const clock = { now: () => now };
 const demo = openDemoCluster({ path: ':memory:', clock, scenarios: [] });
 const sockets = createSocketRegistry({ clock });

@@ -31,7 +31,7 @@ const expectedStages = [
   /^Dry run +Accepted .*EKS token/,
   /^Email .*\/mailbox/,
   /^Fix +Applied.*EKS token/,
-  /^Result .* recovered/,
+  /^Result .* mitigated/,
 ];
 
 let demo: Demo;

@@ -1,7 +1,11 @@
 import * as z from 'zod';
 import { parseJson, tryParseJson } from '../../../contracts/common/json.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import { AgentAnswer, Observation } from '../../../contracts/llm/investigation.ts';
 import type { ChatMessage } from '../../../core/platform/ports/llm.ts';
+
+/** When the outage is started for a recording. */
+export const recordingStart: Instant = '2026-11-02T14:00:00.000Z';
 
 /** What a model replied during one investigation. */
 export interface Recording {

@@ -1,9 +1,10 @@
 // Replays a recording against a later run of the same outage, in which pod names, times and observation IDs differ.
+import { parseMillis, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import { AgentAnswer, type Observation, type Statement } from '../../../contracts/llm/investigation.ts';
 import { normalizeQuote } from '../../../contracts/llm/quotes.ts';
 import type { ChatMessage } from '../../../core/platform/ports/llm.ts';
-import { type Recording, readObservations, type Source } from './recording.ts';
+import { type Recording, readObservations, recordingStart, type Source } from './recording.ts';
 
 /** The text and the tool calls of a model's reply. */
 export interface Reply {
@@ -22,6 +23,10 @@ const refusal: AgentAnswer = {
 /** Matches the name of a Deployment's pod, and captures the name of the Deployment. */
 const podName = /\b([a-z][a-z-]{0,62})-[4-9bcdf]{10}-[a-z0-9]{5}\b/g;
 const timestamp = /(?:\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(?:\.\d+)?Z?/;
+const minuteInProse = /(?<![\w:])(?:[01]\d|2[0-3]):[0-5]\d(?![\w:])/g;
+const dayInProse =
+  /\b(?:[12]?\d|3[01]) (?:January|February|March|April|May|June|July|August|September|October|November|December)\b/g;
+const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
 
 /**
  * Returns the recorded reply that comes next in a conversation. It answers without a finding instead if the conversation
@@ -47,11 +52,12 @@ export function selectReply({ replies, sources }: Recording, messages: readonly 
   if (reply === undefined || isFollowUp || [...citations.values()].includes(undefined))
     return { text: refusal.reason, calls: [toCall('answer', refusal)] };
 
-  const text = renamePods(reply.text, observations);
+  const moveTimes = createTimeMover(observations);
+  const text = moveTimes(renamePods(reply.text, observations));
   return {
     text: turn === 0 ? addLabel(text) : text,
     calls: reply.calls.map(({ name, input }, index) =>
-      toCall(name, name === 'answer' ? adaptAnswer(AgentAnswer.parse(input), citations) : input, index),
+      toCall(name, name === 'answer' ? adaptAnswer(AgentAnswer.parse(input), citations, moveTimes) : input, index),
     ),
   };
 }
@@ -80,14 +86,34 @@ function renamePods(text: string, observations: readonly Observation[]): string 
   );
 }
 
+/** Returns a function that moves times such as `13:54` and `24 October` in the model's prose to this run, to about a minute. */
+function createTimeMover(observations: readonly Observation[]): (text: string) => string {
+  const scope = observations.find(({ from }) => from === 'scope');
+  const now = parseMillis(scope?.text.match(timestamp)?.[0]);
+  if (now === undefined) return (text) => text;
+  const move = (time: string) => Date.parse(time) + now - toMillis(recordingStart);
+  const [date, clock] = [recordingStart.slice(0, 10), recordingStart.slice(11, 19)];
+  return (text) =>
+    text
+      .replace(minuteInProse, (minute) => toInstant(move(`${date}T${minute}Z`)).slice(11, 16))
+      .replace(dayInProse, (day) => dayFormat.format(move(`${day} ${date.slice(0, 4)} ${clock} UTC`)));
+}
+
 const adaptAnswer = (
   { reason, finding }: AgentAnswer,
   citations: ReadonlyMap<string, Citation | undefined>,
+  moveTimes: (text: string) => string,
 ): AgentAnswer => ({
-  reason: finding ? reason : addLabel(reason),
+  reason: finding ? moveTimes(reason) : addLabel(reason),
   finding: finding && {
     ...finding,
-    title: addLabel(finding.title),
-    statements: finding.statements.map((statement) => ({ ...statement, ...citations.get(statement.quote) })),
+    title: addLabel(moveTimes(finding.title)),
+    ruledOut: finding.ruledOut.map(moveTimes),
+    advice: finding.advice && moveTimes(finding.advice),
+    statements: finding.statements.map((statement) => ({
+      ...statement,
+      text: moveTimes(statement.text),
+      ...citations.get(statement.quote),
+    })),
   },
 });

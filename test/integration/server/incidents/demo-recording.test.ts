@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { recordedLlm } from '../../../../src/adapters/demo/model/index.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { listTemporaryChanges } from '../../../support/server/temporary-changes.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 
 const startWithRecording = () =>
@@ -48,6 +49,11 @@ test('the recording fixes the feed outage each time, is labeled, and counts in n
     expect(`${overview.title} ${overview.why}`.match(/\[Recording\]/g)).toHaveLength(1);
     expect(alerts.filter(({ resolvedAt }) => resolvedAt === undefined)).toEqual([]);
     expect(reasoning?.notes).toEqual([]);
+    expect((await listTemporaryChanges(server)).find(({ proposal }) => proposal === request.proposal)).toMatchObject({
+      resource: { name: 'checkout' },
+      fields: [{ before: 'latest', after: '416' }],
+      stopgap: expect.any(String),
+    });
   }
   expect(await read(server, 'llm/usage')).toMatchObject({ usage: { total: { calls: 0, costUsd: 0 } } });
   for (const dataset of ['live', 'demo']) {

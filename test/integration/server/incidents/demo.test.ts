@@ -60,7 +60,8 @@ async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
 
 /** Only an outage in which requests fail can be confirmed as recovered. In the others, the old pods go on serving. */
 const endings: Record<DemoScenario, StatusName> = {
-  feed: 'recovered',
+  // The requests recover, but the pinned edition is a stopgap.
+  feed: 'mitigated',
   config: 'looks_healthy',
   memory: 'recovered',
   image: 'looks_healthy',

@@ -21,11 +21,11 @@ const buildConversation = (pod: string, id: string, log: string, followUp = ''):
 ];
 const quote = '2026-01-01T10:00:00.000Z FATAL bad table';
 const finding = {
-  statements: [{ observation: 'o2', quote, text: 'It crashes.' }],
+  statements: [{ observation: 'o2', quote, text: 'It has crashed since 13:54.' }],
   object: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
   title: 'The table is bad',
   confidence: 0.7,
-  ruledOut: [],
+  ruledOut: ['The release of 24 October, on 10.0.0.1:8080'],
   plan: [],
   objections: [],
   advice: 'Correct it.',
@@ -43,6 +43,20 @@ test('a replay fits a run with other pod names, times and observation IDs', () =
   expect(replay(messages).finding).toMatchObject({
     title: '[Recording] The table is bad',
     statements: [{ observation: 'o7', quote: 'FATAL bad table' }],
+  });
+});
+
+test('a replay moves the times in its prose to the run', () => {
+  const scope = {
+    id: 'o0',
+    type: 'notice',
+    from: 'scope',
+    text: 'The evidence was collected at 2027-01-05T00:02:20.000Z.',
+  };
+  const opening: ChatMessage = { role: 'user', text: JSON.stringify({ observations: [scope] }) };
+  expect(replay([opening, ...buildConversation(pod, 'o2', quote).slice(1)]).finding).toMatchObject({
+    statements: [{ text: 'It has crashed since 23:56.' }],
+    ruledOut: ['The release of 27 December, on 10.0.0.1:8080'],
   });
 });
 
