@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json, text } from 'node:stream/consumers';
+import { setTimeout } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import { onTestFinished, vi } from 'vitest';
 import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import type { Review, ServiceFixRequest } from '../../src/contracts/probes/review.ts';
@@ -126,4 +128,18 @@ function toFrame(line: string): Buffer {
   const header = Buffer.from([2, 0, 0, 0, 0, 0, 0, 0]);
   header.writeUInt32BE(Buffer.byteLength(line), 4);
   return Buffer.concat([header, Buffer.from(line)]);
+}
+
+/** Serves with two workers that each take three seconds, and counts the requests. `most` were open at once. */
+export async function serveSlowly() {
+  const workers = pLimit(2);
+  const load = { received: 0, open: 0, most: 0 };
+  const url = await serve(async (_request, response) => {
+    load.received++;
+    load.most = Math.max(load.most, ++load.open);
+    await workers(() => setTimeout(3000));
+    load.open--;
+    response.end();
+  });
+  return { url, load };
 }

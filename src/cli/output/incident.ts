@@ -132,7 +132,7 @@ function listPendingBlocks(
     ...toBlocks('Related', isAsked ? commands : [], withoutWrapping(options)),
     ...toBlocks('Done', earlierAttempts ? [] : done, options),
     ...listOperationBlocks(operations, options),
-    ...listMeasurementBlocks(findLatestVerification(details), options),
+    ...listMeasurementBlocks(findLatestVerification(details), options, done),
     ...listFixBlocks(isAsked ? { ...context, earlierAttempts } : context, options),
     ...(isAsked
       ? listAnswerBlocks(request, commandPrefix, options)
@@ -157,7 +157,7 @@ function listOutcomeBlocks(
     ...toBlocks('Fix', done, options),
     ...change,
     ...listOperationBlocks(plan?.isRunning ? plan.operations : [], options),
-    ...listMeasurementBlocks(findLatestVerification(details), options),
+    ...listMeasurementBlocks(findLatestVerification(details), options, done),
     ...listProgressBlocks({ ...overview, done: [], next: { ...overview.next, commands } }, options),
   ];
 }
@@ -289,7 +289,9 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
   const blocks = [
     ...listFixBlocks(plan.context, options).filter(({ name }) => !repeated.includes(name)),
     ...listOperationBlocks(plan.operations, options),
-    ...[proposal, getRollbackId(proposal)].flatMap((id) => listMeasurementBlocks(details.verifications?.[id], options)),
+    ...[proposal, getRollbackId(proposal)].flatMap((id) =>
+      listMeasurementBlocks(details.verifications?.[id], options, details.overview.done),
+    ),
     ...(plan.request ? listAnswerBlocks(plan.request, commandPrefix, options) : []),
   ];
   return [joinBlocks(blocks)];

@@ -4,10 +4,15 @@ import type { Assessment, RecoveryEvidence, VerificationView } from '../../contr
 import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
 import { type Block, type FormatOptions, joinBlocks, toBlocks } from './screen.ts';
 
-/** Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed. */
+/**
+ * Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed.
+ *
+ * @param said - The sentences that the screen already has.
+ */
 export function listMeasurementBlocks(
   evidence: (RecoveryEvidence & Assessment & Pick<VerificationView, 'isRollback'>) | undefined,
   options: FormatOptions,
+  said: readonly string[] = [],
 ): Block[] {
   const rows = evidence ? listMeasurementRows(evidence) : [];
   const shown = options.verbose ? rows : rows.slice(0, maxSummaryRows);
@@ -15,8 +20,8 @@ export function listMeasurementBlocks(
     ({ name, mark, before, after }) => `${name}${mark ? ` (${mark})` : ''}: ${before.text} → ${after.text}`,
   );
   if (rows.length > shown.length) lines.push(`(${rows.length - shown.length} more with --verbose)`);
-  // The overview explains any other verdict, but not what a recovery rests on.
-  if (evidence?.verdict === 'recovered') lines.push(evidence.message);
+  // The overview explains any other verdict, and a recovery only while the incident has that status.
+  if (evidence?.verdict === 'recovered' && !said.includes(evidence.message)) lines.push(evidence.message);
   return toBlocks(evidence?.isRollback ? 'Rollback' : 'Measured', lines, options);
 }
 

@@ -47,6 +47,7 @@ const hashData = (data: string) =>
 interface Details {
   incident: { status: string; reason: string };
   remediations: { outcome: string; reason: string }[];
+  operations: { direction: string }[];
 }
 const getIncident = (server: ServerProcess, id: string) => server.get<Details>(`/api/v1/incidents/${id}`);
 const listEvents = async (data: string, id: string): Promise<{ event: string; detail: { reason?: string } }[]> =>
@@ -116,6 +117,27 @@ describe.each(releasedFormats)('the data of format %i', (format) => {
       await server.kill('SIGTERM');
     }
   });
+});
+
+test('the upgrade from format 6 repeats an investigation, and rolls back a plan that had just failed', async () => {
+  const { data, incidents } = resume(6);
+  const [investigated, failed] = [`pk LIKE '%#${incidents.waiting}'`, `pk LIKE '%#${incidents.verifying}'`];
+  const set = (path: string, value: string) => `UPDATE records SET body = json_set(body, '$.${path}', '${value}')`;
+  edit(data, `${set('status', 'open')} WHERE ${investigated} AND type = 'INC'`);
+  edit(data, `DELETE FROM records WHERE ${investigated} AND type IN ('REMEDIATION', 'PROPOSAL', 'APPROVAL')`);
+  edit(data, `${set('status', 'running')} WHERE ${failed} AND type = 'REMEDIATION'`);
+  edit(data, `${set('output.verdict', 'partial')} WHERE ${failed} AND sk LIKE 'RECEIPT#execution-ended#%'`);
+  const server = await start(data);
+
+  const waitFor = (description: string, id: string, matches: (details: Details) => boolean) =>
+    pollUntil(description, async () => matches(await getIncident(server, id)), { timeoutMs: 60_000, intervalMs: 500 });
+  await waitFor('a plan', incidents.waiting, ({ incident }) => incident.status === 'waiting');
+  expect(await listEvents(data, incidents.waiting)).toContainEqual(
+    expect.objectContaining({ event: 'investigation_restarted' }),
+  );
+  await waitFor('the rollback', incidents.verifying, ({ operations }) => operations.length > 1);
+  const { operations } = await getIncident(server, incidents.verifying);
+  expect(operations.map(({ direction }) => direction).sort()).toEqual(['forward', 'rollback']);
 });
 
 describe('a migration', () => {

@@ -36,6 +36,7 @@ test('shows the command of a suggested fix, and records who ran it and what it p
   await server.untilEnded();
   const ended = (await run('incidents', 'show', incident)).stdout;
   expect(ended).toMatch(/run\s+by\s+ada/);
+  expect(ended.match(/Before\s+the\s+fix/g)).toHaveLength(1);
   // Only the undo is left.
   expect(ended.match(/To undo it|^kubectl/gm)).toEqual(['To undo it', 'kubectl']);
   const { operations } = JSON.parse((await run('--format', 'json', 'incidents', 'show', incident)).stdout);

@@ -2,7 +2,7 @@ import { expect, inject, onTestFinished, test } from 'vitest';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { getManifestPath, type ManifestList, type ProbeRunDetails } from '../../../../src/contracts/api/services.ts';
 import { pollUntil } from '../../../../tools/k8s/kube.ts';
-import { serve } from '../../../support/probes.ts';
+import { serve, serveSlowly } from '../../../support/probes.ts';
 import { createDeploymentClient } from './client.ts';
 
 const { request, get, createUser } = createDeploymentClient(inject('deployed'));
@@ -41,4 +41,18 @@ test('a scheduled probe opens an incident on the deployed stack, and recovery cl
   status = 200;
   await request('POST', getManifestPath('shop', 'runs'), { token });
   expect((await pollUntil('the recovery', findIncident('closed'), wait)).closedAs).toBe('resolved');
+}, 400_000);
+
+test('a service with two workers that each take three seconds never has two requests of two functions at once', async () => {
+  const { url, load } = await serveSlowly();
+  const token = await createUser('slow-service-owner', 'owner');
+  const names = ['first', 'second'];
+  for (const name of names) {
+    const body = { source: JSON.stringify({ name, services: [{ name: `${name}-web`, url }] }) };
+    expect((await request('POST', getManifestPath(), { token, body })).status).toBe(200);
+    onTestFinished(async () => void (await request('DELETE', getManifestPath(name), { token })));
+  }
+  await Promise.all(names.map((name) => request('POST', getManifestPath(name, 'runs'), { token })));
+  await pollUntil('both answers', async () => load.received >= names.length && load.open === 0, wait);
+  expect(load.most).toBe(1);
 }, 400_000);

@@ -5,6 +5,7 @@ import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { describeSteps } from '../../../../src/contracts/decision/steps.ts';
 import { loadIncidentOperations } from '../../../../src/core/execution/operation-records.ts';
+import { migrateItem } from '../../../../src/core/migrations/migrate.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { incidentPartition, keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
@@ -254,6 +255,28 @@ test.each([
     .map(({ text }) => text);
   const hasFailed = /^(gets|loses|is replaced)/.test(event);
   expect(notices).toEqual(hasFailed ? [expect.stringContaining('Close the ticket" did not succeed')] : []);
+});
+
+test('the final steps that an upgrade interrupts go on, and none runs twice', async () => {
+  const { api, server, fire } = await setUp({
+    runbook: withTicket,
+    respond(request) {
+      if (request === 'PUT /close') server.database.run('DELETE FROM executions');
+      return reply;
+    },
+  });
+  await fire();
+  const { remediation } = await server.finish();
+  expect(api.listWrites().at(-1)).toBe('PUT /close');
+
+  const { store } = server.ports;
+  const { tenant, id: incident } = await server.incident();
+  const item = (await store.get(keys.remediation(tenant, incident, remediation.id))) ?? expect.unreachable();
+  const migrated = await migrateItem(item, { format: 6, original: store, warn: () => {}, now: server.now() });
+  const rows = migrated.filter(({ type }) => type === schemas.outbox.type);
+  await store.write(rows.map((row) => ({ put: { ...row, rev: 1 }, when: 'absent' })));
+  await server.drain();
+  expect(api.listWrites().slice(-3)).toEqual(['POST /seek {"to":8}', 'PUT /close', 'POST /comment/7']);
 });
 
 type Server = Awaited<ReturnType<typeof setUp>>['server'];

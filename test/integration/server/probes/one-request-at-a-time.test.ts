@@ -4,27 +4,17 @@ import { execFile } from 'node:child_process';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import pLimit from 'p-limit';
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
-import { serve } from '../../../support/probes.ts';
+import { serveSlowly } from '../../../support/probes.ts';
 
 const script = join(import.meta.dirname, '../../../support/send-to-service.ts');
 
 test('a service with two workers that each take three seconds never has two requests of two processes at once', {
   timeout: 180_000,
 }, async () => {
-  const workers = pLimit(2);
-  const load = { received: 0, open: 0, most: 0 };
-  const url = await serve(async (_request, response) => {
-    load.received++;
-    load.most = Math.max(load.most, ++load.open);
-    await workers(() => setTimeout(3000));
-    load.open--;
-    response.end();
-  });
+  const { url, load } = await serveSlowly();
   using directory = mkdtempDisposableSync(join(tmpdir(), 'mendgate-'));
   const database = join(directory.path, 'mendgate.db');
   openDatabase(database).close();
