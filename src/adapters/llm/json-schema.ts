@@ -26,13 +26,20 @@ export const toStructuralSchema = (schema: Schema): Schema =>
 export const toGrammarSchema = (schema: Schema): Schema =>
   convertSchema(
     schema,
-    (keyword, value) =>
-      keyword === 'enum' ||
-      (/^(min|max)(imum|Length|Items)$/.test(keyword) && Math.abs(Number(value)) <= maxGrammarRepetitions),
+    (keyword, value) => keyword === 'enum' || (isBound(keyword) && Math.abs(Number(value)) <= maxGrammarRepetitions),
+    describeBounds,
   );
 
-function convertSchema(schema: Schema, isSupported: KeywordFilter): Schema {
-  const convert = (child: unknown) => convertSchema(child as Schema, isSupported);
+const isBound = (keyword: string): boolean => /^(min|max)(imum|Length|Items)$/.test(keyword);
+
+/** No prompt repeats a tool's schema, so the model would only learn of a dropped bound from a failed call. */
+const describeBounds = (dropped: [string, unknown][]): string[] =>
+  dropped
+    .filter(([keyword, value]) => isBound(keyword) && Math.abs(Number(value)) < Number.MAX_SAFE_INTEGER)
+    .map(([keyword, value]) => `(${keyword}: ${value})`);
+
+function convertSchema(schema: Schema, isSupported: KeywordFilter, describe?: typeof describeBounds): Schema {
+  const convert = (child: unknown) => convertSchema(child as Schema, isSupported, describe);
   const result: Schema = {};
   for (const [keyword, value] of Object.entries(schema)) {
     if (keyword === 'properties' || keyword === '$defs')
@@ -44,5 +51,7 @@ function convertSchema(schema: Schema, isSupported: KeywordFilter): Schema {
       result[keyword] = convert(value);
     else if (structuralKeywords.has(keyword) || isSupported(keyword, value, schema)) result[keyword] = value;
   }
+  const notes = describe?.(Object.entries(schema).filter(([keyword]) => !(keyword in result))) ?? [];
+  if (notes.length > 0) result.description = [result.description ?? [], notes].flat().join(' ');
   return result.type === 'object' ? { ...result, additionalProperties: result.additionalProperties ?? false } : result;
 }

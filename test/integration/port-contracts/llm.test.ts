@@ -71,6 +71,13 @@ describe.each(['openai', 'anthropic', 'bedrock'] as const)('%s', (provider) => {
     expect(readBody(0).includes('maxLength')).toBe(provider === 'openai');
   });
 
+  test("describes a bound that a tool's schema cannot keep", async () => {
+    const { complete, readBody } = await setUp(provider, [answer]);
+    const schema = toJsonSchema(z.object({ minutes: z.int().max(10_080).describe('Default: 60') }));
+    await complete({ schema: undefined, tools: [{ name: 'logs', description: 'Reads logs.', schema }] });
+    expect(readBody(0)).toContain('"description":"Default: 60 (maximum: 10080)"');
+  });
+
   test('is sent the IDs of an incident in a schema only if that needs no compilation', async () => {
     const { complete, readBody } = await setUp(provider, [answer]);
     await complete({
