@@ -13,13 +13,14 @@ import { getSenderDescription } from '../../alerts/clusters.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { type AlertPage, findAlertPage } from '../../knowledge/alert-page.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
-import { joinSections } from '../../knowledge/page.ts';
+import { joinSections, loadChunks } from '../../knowledge/page.ts';
 import { searchKnowledge } from '../../knowledge/retrieval/search.ts';
 import { measurePhraseOverlap } from '../../knowledge/retrieval/wording.ts';
 import { isSimulatedIncident } from '../../learning/fixes.ts';
 import { omitLogQuotes } from '../../llm/without-logs.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
 import { redactText } from '../../platform/common/redaction.ts';
+import type { KnowledgeIndex } from '../../platform/ports/knowledge.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
@@ -33,6 +34,8 @@ const maxPlanCitations = 2;
 const maxSimilarFixes = 5;
 const maxPassageLength = 1500;
 const maxPageLength = 6000;
+/** A model is shown this much of a passage. */
+const maxWholeLength = 1000;
 
 /** Two or three words of a typical cause's title. */
 const minCauseOverlap = 1;
@@ -113,7 +116,8 @@ export async function retrieveCitations(
   const related = keepRelated(triage.items, causes);
   const own = related.filter(({ id }) => page?.chunks.some((chunk) => chunk.id === id));
   const first = own.length > 0 ? own : (page?.chunks.slice(0, 1).map((chunk) => ({ ...chunk, score: 1 })) ?? []);
-  const citations = [...new Set([...first, ...related])].slice(0, maxTriageCitations).map(cite);
+  const hits = [...new Set([...first, ...related])].slice(0, maxTriageCitations);
+  const citations = (page ? hits : await completeBestRunbook(ports.knowledge, tenant, hits)).map(cite);
   return {
     ...(page && citations[0] && { page: { ...citations[0], title: page.section ?? '', text: formatPage(page) } }),
     planCitations: Object.fromEntries(planCitations),
@@ -121,6 +125,19 @@ export async function retrieveCitations(
     similarFixes: similarFixes.map(cite),
     notes: describeSearches([triage, similar, ...planning, ...(byError ? [byError] : [])], labels.size > 0),
   };
+}
+
+/** Cites the best runbook whole if it is short, because the section that describes a problem is seldom the one with its fix. */
+async function completeBestRunbook(index: KnowledgeIndex, tenant: string, hits: SearchHit[]): Promise<SearchHit[]> {
+  const best = hits.find(({ document }) => document.type === 'runbook' || document.type === 'sop');
+  if (best === undefined) return hits;
+  const chunks = await loadChunks(index, tenant, best.document.id);
+  const text = formatPage({ chunks, document: best.document });
+  if (chunks.length <= 1 || text.length > maxWholeLength) return hits;
+  return hits.flatMap((hit) => {
+    if (hit === best) return { ...hit, title: '', text };
+    return hit.document.id === best.document.id ? [] : hit;
+  });
 }
 
 /** Says what failed in the searches, or why nothing is cited. After a failure, a relevant document may still exist. */
@@ -144,7 +161,7 @@ export const findIncidentPage = (
     { title: redactText(incident.title), runbookUrl: findRunbookUrl(incident, alerts) },
   );
 
-function formatPage({ chunks, document, section }: AlertPage): string {
+function formatPage({ chunks, document, section }: Omit<AlertPage, 'foundBy'>): string {
   const parts = joinSections(chunks).map(({ title, text }) =>
     ['', section, document.title].includes(title) ? text : `## ${title.split(' > ').at(-1)}\n\n${text}`,
   );

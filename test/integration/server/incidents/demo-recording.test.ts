@@ -28,7 +28,10 @@ test('the rules find the runbook of the feed outage by its logged error, but hav
   expect(remediations).toMatchObject([{ proposal: 'none', outcome: 'refused' }]);
   expect(incident.diagnosis?.findings[0]?.evidence.at(-1)?.message).toContain('exiting with status 1');
   expect(controls).toEqual([]);
-  expect(reasoning?.citations[0]?.text).toContain('pin an earlier edition');
+  // Whichever of its sections ranks first, the short runbook is cited whole.
+  expect(reasoning?.citations).toMatchObject([
+    { text: expect.stringMatching(/tax supplier.*pin an earlier edition/s) },
+  ]);
 });
 
 test('the recording fixes the feed outage each time, is labeled, and counts in no usage or report', async () => {
