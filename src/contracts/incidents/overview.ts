@@ -101,7 +101,12 @@ export const describeObjection = (objection: string): string =>
 
 /** Names a finding after its object and cause, unless the title of the cause has the name already. */
 export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | 'cause'>): string =>
-  cause.title.split(/[\s,:]+/).includes(object.name) ? cause.title : `${object.name}: ${cause.title}`;
+  cause.title
+    .toLowerCase()
+    .split(/[\s,:]+/)
+    .includes(object.name.toLowerCase())
+    ? cause.title
+    : `${object.name}: ${cause.title}`;
 
 const maxTitleLength = 80;
 
