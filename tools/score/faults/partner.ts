@@ -15,7 +15,8 @@ export type PartnerFailure = z.infer<typeof PartnerFailure>;
 function createCertificates(directory: string): void {
   const openssl = (args: string) => runInstaller('openssl', args.split(' '), directory);
   for (const name of ['ca', 'server']) openssl(`ecparam -genkey -name prime256v1 -out ${name}.key`);
-  openssl('req -x509 -key ca.key -subj /CN=Example-CA -days 36500 -out ca.crt');
+  // Python refuses an issuer that does not state its key's usage.
+  openssl('req -x509 -key ca.key -subj /CN=Example-CA -addext keyUsage=critical,keyCertSign -days 36500 -out ca.crt');
   for (const [name, host, days] of [
     ['valid', 'partner.example.com', 36_500],
     ['expired-certificate', 'partner.example.com', -1],
