@@ -47,9 +47,11 @@ export function buildPatchStep(
     ...buildBase('Patch', object, options),
     ...buildGuardedPatch(object, changes),
   };
+  const isRestart = isOnlyRestart(object, changes);
   // The inverse of a restart is another restart, which is of use only if the pods must load a restored value.
-  if (!options.rollBackLast && isOnlyRestart(object, changes)) return { ...step, effect: 'restart' };
-  const appliedBy = options.rollBackLast ? undefined : findApplier(object);
+  if (isRestart && !options.rollBackLast) return { ...step, effect: 'restart' };
+  // No source declares the annotation of a restart, so it conflicts with no deployment.
+  const appliedBy = isRestart ? undefined : findApplier(object);
   return {
     ...step,
     ...(appliedBy !== undefined && { appliedBy, ...(swapsFields(object, changes) && { isSwap: true }) }),

@@ -7,12 +7,17 @@ import { app, deployment, guardrails, podTemplate, toState } from '../../../supp
 
 const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 const settings = { kind: 'ConfigMap', namespace: 'shop', name: 'settings' };
-const cluster = toState(deployment(podTemplate(app({ envFrom: [{ configMapRef: { name: 'settings' } }] }))), {
-  apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { namespace: 'shop', name: 'settings', uid: 'u-settings' },
-  data: { MODE: 'fast' },
-});
+const workload = deployment(podTemplate(app({ envFrom: [{ configMapRef: { name: 'settings' } }] })));
+const managedFields = [{ manager: 'helm', operation: 'Apply' }];
+const cluster = toState(
+  { ...workload, metadata: { ...workload.metadata, managedFields } },
+  {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'shop', name: 'settings', uid: 'u-settings' },
+    data: { MODE: 'fast' },
+  },
+);
 
 const call = (id: string, params: Record<string, Json> = {}, target = cart) => ({ id, params, target });
 const patch = (path: string, value: string, target = cart) =>
@@ -36,6 +41,11 @@ test.for<[string, ReturnType<typeof call>, object[]]>([
     'a restart that loads a ConfigMap is repeated after its rollback',
     thenRestart(patch('data.MODE', 'safe', settings)),
     [reversible, { ...reversible, rollBackLast: true }],
+  ],
+  [
+    'an edit that also loads a ConfigMap gives up its fields, so that the next deployment has no conflict',
+    call('plan.sequence', { steps: [patch('data.MODE', 'safe', settings), annotate('checksum/config'), restart] }),
+    [reversible, { rollBackLast: true, appliedBy: 'helm' }],
   ],
 ])('%s', ([, { id, params, target }, steps]) => {
   const draft = draftAction(findAction(id) ?? expect.unreachable(), { params }, { target, cluster, guardrails });
