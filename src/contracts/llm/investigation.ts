@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
+import { Triage } from '../incidents/incident.ts';
 import { maxSequenceLength } from '../remediation/sequence.ts';
 
 // Replies use null instead of optional fields, because strict structured output requires every field.
@@ -135,6 +136,12 @@ export const Situation = z.strictObject({
 });
 export type Situation = z.infer<typeof Situation>;
 
+/** A model's triage and summary of an incident. The rest of a triage is derived from the finding and its plan. */
+export const Assessment = Triage.pick({ severity: true, category: true, summary: true }).extend({
+  likelyFalsePositive: z.boolean(),
+});
+export type Assessment = z.infer<typeof Assessment>;
+
 /** The result of an investigation. Its finding is untrusted until `applyInvestigation` has validated it. */
 export const InvestigationResult = z.strictObject({
   status: AgentStatus,
@@ -143,6 +150,8 @@ export const InvestigationResult = z.strictObject({
   steps: z.array(AgentStep),
   observations: z.array(Observation),
   finding: ProposedFinding.nullable(),
+  /** Absent if the model gave no answer. */
+  assessment: Assessment.optional(),
   /** Absent if the result must not be used for another investigation, as after a failure. */
   situation: Situation.optional(),
 });
