@@ -83,6 +83,8 @@ export const Incident = z.strictObject({
   /** What the last investigation found by looking that up, if it differs. With an assumption, every plan needs approval. */
   located: z.strictObject({ resource: Resource, assumption: z.string().optional() }).optional(),
   openedAt: Instant,
+  /** Until then, further alerts are part of the same outage, and no plan runs unattended. A user's report has none. */
+  groupWaitEndsAt: Instant.optional(),
   updatedAt: Instant,
   closedAt: Instant.optional(),
   /** When an owner erased its content. It cannot be changed any more. */
