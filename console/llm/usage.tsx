@@ -36,7 +36,10 @@ export function LlmUsage(): ReactNode {
   );
   return (
     <>
-      <Header description="Costs are estimated from the prices in the llm setting. Days are in UTC." actions={period}>
+      <Header
+        description="Costs are estimated from list prices, or from yours in the llm setting. Days are in UTC."
+        actions={period}
+      >
         Usage
       </Header>
       <QueryContent query={query} label="LLM usage" lines={8}>

@@ -4,6 +4,9 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { parseModelList } from '../../contracts/llm/bedrock-model.ts';
 import type { LlmTier } from '../../contracts/llm/call.ts';
 
+/** The endpoint of the provider `openai`, unless another is configured. */
+export const openAiUrl = 'https://api.openai.com/v1';
+
 const Provider = z.enum(['openai', 'anthropic', 'bedrock']);
 const modelList = /[^\s,]/;
 const Environment = z.object({

@@ -68,6 +68,7 @@ export function createLlm(config: LlmConfig | undefined, { secrets, wait = sleep
     provider: config.provider,
     isSelfHosted: isSelfHosted(config),
     complete,
+    loadPriceList: async (at) => (await import('./price-list.ts')).createPriceList(config, at),
     ...(hasLifecycle && { readRetirement }),
   };
 }

@@ -2,6 +2,7 @@ import OpenAI from 'openai';
 import * as z from 'zod';
 import type { ToolUse } from '../../contracts/llm/call.ts';
 import type { CompletionRequest } from '../../core/platform/ports/llm.ts';
+import { openAiUrl } from './config.ts';
 import { toGrammarSchema } from './json-schema.ts';
 import {
   type Attempt,
@@ -39,7 +40,7 @@ const Choice = z.object({
 const Reply = z.object({ choices: z.tuple([Choice], z.unknown()) });
 
 /** Creates a provider for the Chat Completions API of OpenAI, Ollama, vLLM, llama.cpp and compatible gateways. */
-export function createOpenAiProvider(baseURL = 'https://api.openai.com/v1'): Provider {
+export function createOpenAiProvider(baseURL = openAiUrl): Provider {
   return async (request, { signal, apiKey, unsupported }) => {
     const { model, system, schema, tools, temperature, maxTokens } = request;
     // Explicit values keep the SDK from sending OPENAI_* credentials from the environment to another server.

@@ -42,7 +42,7 @@ export const llmCommand = defineCommand({
 /** The limit and the progress go to stderr, so that they also precede a JSON result. */
 async function checkIncidents(session: Session, defaultConfig: string | undefined): Promise<undefined> {
   const { prepareMeasurement } = await import('../../runtime/local/llm-incidents.ts');
-  const { model, count, limit, warning, run } = prepareMeasurement(process.env, defaultConfig);
+  const { model, count, limit, warning, run } = await prepareMeasurement(process.env, defaultConfig);
   printStderr(`${model} will investigate ${count} recorded incidents. None of your data is sent.`);
   printStderr(`Cost limit: $${limit.usd} and ${limit.tokens} tokens, in equal parts for each incident.`);
   if (warning !== undefined) printStderr(warning);

@@ -70,7 +70,10 @@ export const LlmSettings = z.strictObject({
     /** The wait before the first retry. It doubles each time, up to a minute. */
     initialDelaySeconds: z.number().min(0).max(60),
   }),
-  /** US dollars per million tokens. The longest key that occurs in the model ID applies, or else another version of that model. */
+  /**
+   * Your own prices, in US dollars per million tokens, which replace the list prices. The longest key that occurs in the
+   * model ID applies, but the name of a listed model covers only that model.
+   */
   prices: z.record(
     z.string().min(1).max(300),
     z.strictObject({
@@ -78,7 +81,7 @@ export const LlmSettings = z.strictObject({
       input: Price,
       /** The price of output tokens. */
       output: Price,
-      /** The price of reading from the prompt cache. The default follows the vendor's list prices. */
+      /** The price of reading from the prompt cache. The default has the discount of the list price, if there is one. */
       cacheRead: Price.optional(),
       /** The price of writing to the prompt cache, with a default of the same kind. */
       cacheWrite: Price.optional(),

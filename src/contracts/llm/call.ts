@@ -66,7 +66,7 @@ export const LlmCharge = z.object({
   outputTokens: z.int(),
   /** The input tokens that the provider read from its prompt cache. They do not count toward the token budgets. */
   cachedTokens: z.int().optional(),
-  /** Tokens of self-hosted models that have no price. They are not included in the costs. */
+  /** Tokens of models that have no price. They are not included in the costs. */
   unpricedTokens: z.int(),
   costUsd: z.number(),
   /** What the same tokens would cost on the strong model. */
@@ -101,7 +101,7 @@ export const LlmCall = z.object({
   retries: z.int(),
   durationSeconds: z.number().optional(),
   ...LlmCharge.shape,
-  /** Whether tokens and cost are upper bounds, because a request has no reported usage or the price is assumed. */
+  /** Whether tokens and cost are upper bounds, because a request has no reported usage. */
   estimated: z.boolean(),
 });
 export type LlmCall = z.infer<typeof LlmCall>;
@@ -128,6 +128,6 @@ export type LlmHealth = z.infer<typeof LlmHealth>;
 /** Stands in for an incident's ID in the usage of connection tests. */
 export const connectionTestId = 'check';
 
-/** Says which models answered a test call, with any warnings. */
-export const describeTestCall = ({ models, warnings }: Record<'models' | 'warnings', readonly string[]>): string =>
-  [`${models.join(' and ')} answered a test call.`, ...warnings].join(' ');
+/** Says which models answered a test call, with any warnings and missing prices. */
+export const describeTestCall = (check: { models: string[]; warnings: string[]; missingPrices?: string[] }): string =>
+  [`${check.models.join(' and ')} answered a test call.`, ...check.warnings, ...(check.missingPrices ?? [])].join(' ');

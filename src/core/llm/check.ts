@@ -5,6 +5,7 @@ import type { SettingName, SettingValue } from '../../contracts/config/settings.
 import { connectionTestId, type LlmCall, type LlmFailure, type LlmTier } from '../../contracts/llm/call.ts';
 import type { Settings } from '../platform/ports/configuration.ts';
 import { callLlm, type LlmPorts, loadContext, makeCall, rejectReply } from './client.ts';
+import { describeMissingPrice, loadPrices } from './prices.ts';
 import { toJsonSchema } from './structured-output.ts';
 
 /** The result of a test call to each model of a tier. */
@@ -15,10 +16,12 @@ export interface TierCheck {
   failure?: LlmFailure;
   /** Sentences about models that failed while another answered, that are limited, or that could not be checked in full. */
   warnings: string[];
+  /** Sentences about models that answered and have no price. */
+  missingPrices: string[];
   calls: LlmCall[];
 }
 
-type ModelCheck = Omit<TierCheck, 'models'>;
+type ModelCheck = Omit<TierCheck, 'models' | 'missingPrices'>;
 
 const Ready = z.object({ ready: z.boolean() });
 const readyTool = { name: 'ready', description: 'Says whether you are ready.', schema: toJsonSchema(Ready) };
@@ -41,10 +44,12 @@ export async function checkTier(ports: LlmPorts, tenant: string, tier: LlmTier):
   if (first !== undefined && models.length === 0) {
     const message = failures.map((failure) => failure.message).join('; ');
     const hint = [...new Set(failures.map((failure) => failure.hint))].join(' ');
-    return { models, calls, warnings: [], failure: { reason: first.reason, message, hint } };
+    return { models, calls, warnings: [], missingPrices: [], failure: { reason: first.reason, message, hint } };
   }
   const unusable = failures.map(({ message, hint }) => `Mendgate cannot use ${addPeriod(message)} ${hint}`);
-  return { models, calls, warnings: [...unusable, ...checks.flatMap((check) => check.warnings)] };
+  const prices = await loadPrices(ports.llm, (await ports.settings.read(tenant, 'llm')).value, ports.clock.now());
+  const missingPrices = models.flatMap((model) => describeMissingPrice(prices, model) ?? []);
+  return { models, calls, missingPrices, warnings: [...unusable, ...checks.flatMap((check) => check.warnings)] };
 }
 
 async function checkModel(ports: LlmPorts, tenant: string, model: string): Promise<ModelCheck> {

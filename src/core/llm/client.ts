@@ -19,7 +19,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { addCharges, noCharge, priceTokens } from './cost.ts';
 import { type ModelAttempt, tryModels } from './fallback.ts';
 import { checkCharge, saveCall, saveHealth } from './ledger.ts';
-import { assumedPrice, describeMissingPrice, findListedPrice, findPrice, type Price } from './prices.ts';
+import { findPrice, loadPrices, type Prices } from './prices.ts';
 import { loadModelGuard, type TextChecks } from './prose.ts';
 import {
   describeReplyFormat,
@@ -75,8 +75,9 @@ export interface CallContext {
   model: string;
   strongModel: string;
   isSelfHosted: boolean;
-  /** Set for a hosted model without a price, so that the dollar budgets still limit it. */
-  fallbackPrice: Price | undefined;
+  prices: Prices;
+  /** The size of the model's context window, if its provider lists it. */
+  contextTokens: number | undefined;
   /** Whether the model is self-hosted and has no price. A private gateway to a hosted model has one. */
   isLocal: boolean;
   checks: TextChecks;
@@ -170,6 +171,7 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   const taskDeadline = addSeconds(ports.clock.now(), deadlineSeconds);
   const deadline = request.deadline !== undefined && request.deadline < taskDeadline ? request.deadline : taskDeadline;
   const guard = await loadModelGuard(ports.settings, tenant);
+  const prices = await loadPrices(ports.llm, settings, ports.clock.now());
   return {
     ok: true,
     value: {
@@ -177,7 +179,8 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
       settings,
       task: settings.tasks[task],
       models,
-      ...describeModel({ settings, isSelfHosted }, models[0] ?? ''),
+      prices,
+      ...describeModel({ prices, isSelfHosted }, models[0] ?? ''),
       strongModel: tiers.strong[0] ?? '',
       isSelfHosted,
       checks: { guard, task, configuration: request.configuration, evidence: request.evidence },
@@ -187,14 +190,17 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   };
 }
 
-function describeModel(
-  { settings, isSelfHosted }: Pick<CallContext, 'settings' | 'isSelfHosted'>,
+const describeModel = (
+  { prices, isSelfHosted }: Pick<CallContext, 'prices' | 'isSelfHosted'>,
   model: string,
-): Pick<CallContext, 'model' | 'fallbackPrice' | 'isLocal'> {
-  const hasPrice = findPrice(settings.prices, model) !== undefined;
-  const fallbackPrice = isSelfHosted || isRecording(model) || hasPrice ? undefined : assumedPrice;
-  return { model, fallbackPrice, isLocal: isSelfHosted && !hasPrice };
-}
+): Pick<CallContext, 'model' | 'contextTokens' | 'isLocal'> => ({
+  model,
+  contextTokens: prices.list(model)?.contextTokens,
+  isLocal: isSelfHosted && findPrice(prices, model) === undefined,
+});
+
+/** Whether a model without a price costs nothing. */
+const isFree = ({ isSelfHosted, model }: CallContext) => isSelfHosted || isRecording(model);
 
 /** Returns the context for a request to another of the task's models. */
 export const selectModel = (
@@ -215,9 +221,11 @@ function priceWorstCase(
       ? countJsonBytes(messages) + Math.ceil(countJsonBytes([system, schema ?? tools]) / (cache ? 2 : 1))
       : earlier.tokens + countJsonBytes(messages.at(-1));
   const inputTokens = textTokens + promptOverheadTokens + (image ? maxImageTokens : 0);
-  // The cache may have expired, and writing to it can cost more than plain input.
-  const usage = { inputTokens, outputTokens: context.task.maxTokens, cacheWriteTokens: cache ? inputTokens : 0 };
-  return priceTokens(context.settings.prices, context, usage);
+  const usage = { inputTokens, outputTokens: context.task.maxTokens };
+  const uncached = priceTokens(context, usage);
+  // The cache may have expired, and writing to it can cost more or less than plain input.
+  const written = cache ? priceTokens(context, { ...usage, cacheWriteTokens: inputTokens }) : uncached;
+  return written.costUsd > uncached.costUsd ? written : uncached;
 }
 
 /** Whether the budget covers the worst case of this many requests of the prompt's size. */
@@ -300,6 +308,15 @@ export async function makeCall<T>(
     };
 
   const worstCase = priceWorstCase(context, prompt);
+  const { perIncident, perDay } = settings.budget;
+  if (worstCase.unpricedTokens > 0 && !isFree(context) && Math.min(perIncident.usd, perDay.usd) === 0)
+    return {
+      outcome: fail(
+        'budget_exceeded',
+        `the LLM budget of $0 allows only free models, and ${model} has no price`,
+        'Raise the budget, or add the model to prices in the llm setting.',
+      ),
+    };
   const options = { model, temperature, maxTokens };
   const draft = {
     tenant,
@@ -314,11 +331,7 @@ export async function makeCall<T>(
     estimated: true,
   };
   const reserved = await saveCall(store, { ...draft, status: 'pending' }, settings.budget);
-  if (!reserved.ok) {
-    const { reason, message, hint } = reserved.failure;
-    const missingPrice = context.fallbackPrice && describeMissingPrice(settings.prices, model);
-    return { outcome: missingPrice ? fail(reason, message, `${hint} ${missingPrice}`) : reserved };
-  }
+  if (!reserved.ok) return { outcome: reserved };
 
   let pending = reserved.call;
   const beforeRetry = async ({ mayBeBilled, retryAfterSeconds }: FailedCompletion) => {
@@ -347,11 +360,10 @@ export async function makeCall<T>(
     : fail(completion.failure.reason, completion.failure.message, completion.failure.hint);
   const usage = getKnownUsage(completion);
   const earlierAttempts = addCharges(pending, worstCase, -1);
-  const isPriceAssumed = !context.isLocal && !isRecording(model) && !findListedPrice(settings.prices, model);
   const call: LlmCall = {
     ...pending,
-    ...(usage && addCharges(earlierAttempts, priceTokens(settings.prices, context, usage))),
-    estimated: isPriceAssumed || usage === undefined || earlierAttempts.inputTokens > 0,
+    ...(usage && addCharges(earlierAttempts, priceTokens(context, usage))),
+    estimated: usage === undefined || earlierAttempts.inputTokens > 0,
     durationSeconds: secondsBetween(at, clock.now()),
     ...(completion.ok && {
       reply: toExcerpt(flattenMessage({ role: 'assistant', ...completion }).text, maxReplyLength),

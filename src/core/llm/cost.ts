@@ -7,7 +7,7 @@ import {
   type LlmTotals,
 } from '../../contracts/llm/call.ts';
 import type { TokenUsage } from '../platform/ports/llm.ts';
-import { findPrice, type Price } from './prices.ts';
+import { findPrice, type Prices } from './prices.ts';
 
 /** The charge for a request that the provider did not process. */
 export const noCharge: LlmCharge = {
@@ -39,39 +39,17 @@ export function addCharges(a: LlmCharge, b: LlmCharge, sign: 1 | -1 = 1): LlmCha
 /** Adds charges and call counts. */
 export const addTotals = (a: LlmTotals, b: LlmTotals): LlmTotals => ({ ...addCharges(a, b), calls: a.calls + b.calls });
 
-/** What vendors charge for cached input, as a share of the input price. The first match applies. */
-const cacheRates = [
-  { models: /claude/, read: 0.1, write: 1.25 },
-  { models: /nova|gpt-4\.1/, read: 0.25, write: 1 },
-  { models: /gpt-4o/, read: 0.5, write: 1 },
-];
-/** No discount is assumed for other models. */
-const unknownCacheRate = { read: 1, write: 1.25 };
-
-/**
- * Prices tokens on `model`, at `fallbackPrice` if its family is not listed. Savings over `strongModel` are counted only
- * if both families are listed.
- */
+/** Prices the tokens of one request to `model`. Savings over `strongModel` are counted only if both have a price. */
 export function priceTokens(
-  prices: LlmSettings['prices'],
-  { model, strongModel, fallbackPrice }: { model: string; strongModel: string; fallbackPrice?: Price | undefined },
-  { inputTokens, outputTokens, cacheReadTokens = 0, cacheWriteTokens = 0 }: TokenUsage,
+  { prices, model, strongModel }: { prices: Prices; model: string; strongModel: string },
+  usage: TokenUsage,
 ): LlmCharge {
-  const computeCost = (id: string, price: Price) => {
-    const rate = cacheRates.find(({ models }) => models.test(id)) ?? unknownCacheRate;
-    const { input, output, cacheRead = input * rate.read, cacheWrite = input * rate.write } = price;
-    const uncached = inputTokens - cacheReadTokens - cacheWriteTokens;
-    return roundUsd(
-      (uncached * input + cacheReadTokens * cacheRead + cacheWriteTokens * cacheWrite + outputTokens * output) / 1e6,
-    );
-  };
+  const { inputTokens, outputTokens, cacheReadTokens = 0 } = usage;
   const tokens = { inputTokens, outputTokens, ...(cacheReadTokens > 0 && { cachedTokens: cacheReadTokens }) };
-  const listed = findPrice(prices, model);
-  const price = listed ?? fallbackPrice;
+  const price = findPrice(prices, model);
   if (price === undefined) return { ...noCharge, ...tokens, unpricedTokens: inputTokens + outputTokens };
-  const costUsd = computeCost(model, price);
-  const baseline = listed && findPrice(prices, strongModel);
-  return { ...noCharge, ...tokens, costUsd, baselineCostUsd: baseline ? computeCost(strongModel, baseline) : costUsd };
+  const baseline = findPrice(prices, strongModel) ?? price;
+  return { ...noCharge, ...tokens, costUsd: roundUsd(price(usage)), baselineCostUsd: roundUsd(baseline(usage)) };
 }
 
 /** Returns a failure that names the first limit that `charge` would exceed. A limit of $0 allows free models. */

@@ -1,61 +1,66 @@
+import type { Instant } from '../../contracts/common/time.ts';
 import type { LlmSettings } from '../../contracts/config/llm.ts';
-import { parseInferenceProfile } from '../../contracts/llm/bedrock-model.ts';
-import { compareStrings } from '../evidence/state/cluster-state.ts';
+import type { ListedModel, Llm, PriceList, TokenUsage } from '../platform/ports/llm.ts';
 
-type Prices = LlmSettings['prices'];
-/** US dollars per million tokens. */
-export type Price = Prices[string];
+/** Returns what a request costs, in US dollars. */
+export type Price = ListedModel['computeCost'];
 
-/** What a hosted model of an unknown family is charged: the list price of the most expensive Claude model, Fable 5.1. */
-export const assumedPrice: Price = { input: 10, output: 50 };
-
-/** Returns the price of the longest key that occurs in the model ID. */
-export const findListedPrice = (prices: Prices, model: string): Price | undefined =>
-  Object.entries(prices)
-    .toSorted(([a], [b]) => b.length - a.length)
-    .find(([name]) => model.includes(name))?.[1];
-
-/**
- * Returns a model's own price, or else that of the nearest earlier version of its family. A version that precedes all
- * listed ones gets the price of the first.
- */
-export function findPrice(prices: Prices, model: string): Price | undefined {
-  const listed = findListedPrice(prices, model);
-  if (listed !== undefined) return listed;
-  const wanted = parseModelId(parseInferenceProfile(model)?.model ?? model);
-  // Words before the family name a provider or Region. Words after it, such as `mini`, make it another family.
-  const related = Object.entries(prices)
-    .map(([name, price]) => ({ ...parseModelId(name), price }))
-    .filter(({ family }) => family !== '' && `-${wanted.family}`.endsWith(`-${family}`));
-  const longest = Math.max(...related.map(({ family }) => family.length));
-  const versions = related
-    .filter(({ family }) => family.length === longest)
-    .sort((a, b) => compareVersions(a.version, b.version));
-  return (versions.findLast(({ version }) => compareVersions(version, wanted.version) <= 0) ?? versions[0])?.price;
+/** Where a model's price is looked up: first among the owner's prices, and then in the provider's list. */
+export interface Prices {
+  own: LlmSettings['prices'];
+  list: PriceList;
 }
 
-/** Splits an ID such as `gpt-4.1-mini` into its family, `gpt-mini`, and its version, `4.1`. A date and what follows it are left out. */
-function parseModelId(id: string): { family: string; version: string } {
-  const words =
-    id
-      .toLowerCase()
-      .replace(/\D\d{4}-?\d\d-?\d\d\b.*/, '')
-      .match(/[a-z\d]+/g) ?? [];
-  const isVersion = (word: string) => /^(v?\d|latest$)/.test(word);
-  return {
-    family: words.filter((word) => !isVersion(word)).join('-'),
-    version: words.filter(isVersion).join(' ').match(/\d+/g)?.join('.') ?? '',
+/** Combines the `prices` of the `llm` setting with the list prices that apply at a time. */
+export const loadPrices = async (llm: Llm, { prices }: LlmSettings, at: Instant): Promise<Prices> => ({
+  own: prices,
+  list: (await llm.loadPriceList?.(at)) ?? (() => undefined),
+});
+
+/** What can follow a model's name in the ID of the same model: a date, a revision, a tag or an inference profile. */
+const sameModelSuffix = /^(-(\d{4}-?\d\d-?\d\d|latest))?(-v\d+)?([:@]|$)/;
+/** For a model that is not listed, no discount is assumed for reading from the cache, and a surcharge for writing. */
+const unlistedCacheRates = { cacheReadTokens: 1, cacheWriteTokens: 1.25 };
+
+/** Returns the owner's price of a model, or else its list price. */
+export function findPrice(prices: Prices, model: string): Price | undefined {
+  const own = findOwnPrice(prices, model);
+  const listed = prices.list(model)?.computeCost;
+  if (own === undefined) return listed;
+  const {
+    input,
+    output,
+    cacheRead = input * getCacheRate(listed, 'cacheReadTokens'),
+    cacheWrite = input * getCacheRate(listed, 'cacheWriteTokens'),
+  } = own;
+  return ({ inputTokens, outputTokens, cacheReadTokens = 0, cacheWriteTokens = 0 }) => {
+    const uncached = inputTokens - cacheReadTokens - cacheWriteTokens;
+    return (
+      (uncached * input + cacheReadTokens * cacheRead + cacheWriteTokens * cacheWrite + outputTokens * output) / 1e6
+    );
   };
 }
 
-const padNumbers = (version: string) => version.replace(/\d+/g, (digits) => digits.padStart(8, '0'));
-const compareVersions = (a: string, b: string) => compareStrings(padNumbers(a), padNumbers(b));
-
-/** Says how the budget treats a model of a family without a price, and what to do. Returns undefined for any other. */
-export function describeMissingPrice(prices: Prices, model: string, isSelfHosted = false): string | undefined {
-  if (findPrice(prices, model) !== undefined) return undefined;
-  const effect = isSelfHosted
-    ? 'only the token budgets limit it'
-    : `it is counted at $${assumedPrice.input} per million input tokens and $${assumedPrice.output} per million output tokens`;
-  return `${model} has no price, so ${effect}. Add it to prices in the llm setting.`;
+/**
+ * Returns the price of the longest key that occurs in the model ID. A key that names a listed model covers only that
+ * model, so the price of `gpt-4o` is not that of `gpt-4o-mini`.
+ */
+function findOwnPrice({ own, list }: Prices, model: string): Prices['own'][string] | undefined {
+  const isSameModel = (key: string) => sameModelSuffix.test(model.slice(model.indexOf(key) + key.length));
+  return Object.entries(own)
+    .toSorted(([a], [b]) => b.length - a.length)
+    .find(([key]) => model.includes(key) && (isSameModel(key) || list(key) === undefined))?.[1];
 }
+
+/** Returns what a cached token costs, as a multiple of the list price of an input token. */
+function getCacheRate(listed: Price | undefined, use: keyof typeof unlistedCacheRates): number {
+  const usage: TokenUsage = { inputTokens: 1, outputTokens: 0 };
+  const input = listed?.(usage);
+  return listed && input ? listed({ ...usage, [use]: 1 }) / input : unlistedCacheRates[use];
+}
+
+/** Says how the budget treats a model without a price, and what to do. Returns undefined for any other. */
+export const describeMissingPrice = (prices: Prices, model: string): string | undefined =>
+  findPrice(prices, model) === undefined
+    ? `${model} has no price, so only the token budgets limit it. Add it to prices in the llm setting.`
+    : undefined;

@@ -1,6 +1,5 @@
 import { LlmTier } from '../../contracts/llm/call.ts';
 import { checkTier, type TierCheck } from '../../core/llm/check.ts';
-import { describeMissingPrice } from '../../core/llm/prices.ts';
 import { defaultTenant } from './bootstrap.ts';
 import { openOfflineLlm } from './llm.ts';
 import { loadConfig } from './offline-diagnosis.ts';
@@ -8,8 +7,6 @@ import { loadConfig } from './offline-diagnosis.ts';
 /** The result of the test calls to one tier's models. */
 export interface LlmCheck extends TierCheck {
   tier: LlmTier;
-  /** Sentences about models that have no price in the default configuration. */
-  missingPrices: string[];
 }
 
 /**
@@ -22,11 +19,7 @@ export async function checkLlm(env: NodeJS.ProcessEnv, defaultConfig?: string): 
   const checks: LlmCheck[] = [];
   for (const tier of LlmTier.options) {
     const { ports, close } = openOfflineLlm(config, env);
-    const result = await checkTier(ports, defaultTenant, tier).finally(close);
-    const missingPrices = result.models.flatMap(
-      (model) => describeMissingPrice(config.llm.prices, model, ports.llm.isSelfHosted) ?? [],
-    );
-    checks.push({ tier, ...result, missingPrices });
+    checks.push({ tier, ...(await checkTier(ports, defaultTenant, tier).finally(close)) });
   }
   return checks;
 }

@@ -6,7 +6,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { addCharges, noCharge, roundUsd } from '../../core/llm/cost.ts';
 import { Expectation, isRightCause, isRightPlan } from '../../core/llm/expectation.ts';
-import { describeMissingPrice } from '../../core/llm/prices.ts';
+import { describeMissingPrice, loadPrices } from '../../core/llm/prices.ts';
 import { openOfflineLlm } from './llm.ts';
 import { diagnoseOffline, loadConfig, type OfflineResult, parseSuppliedAlerts } from './offline-diagnosis.ts';
 import { findPackageRoot } from './package-root.ts';
@@ -31,9 +31,9 @@ export type IncidentReport = ReturnType<typeof summarize>;
  * @param defaultConfig - A directory that overrides the default configuration.
  * @throws MendgateError `InvalidInput` if no LLM is configured, or if it may only advise.
  */
-export function prepareMeasurement(env: NodeJS.ProcessEnv, defaultConfig?: string) {
+export async function prepareMeasurement(env: NodeJS.ProcessEnv, defaultConfig?: string) {
   const config = loadConfig(defaultConfig);
-  const { agent, budget, prices } = config.llm;
+  const { agent, budget } = config.llm;
   if (agent.role === 'advise')
     throw new MendgateError(
       'InvalidInput',
@@ -52,7 +52,7 @@ export function prepareMeasurement(env: NodeJS.ProcessEnv, defaultConfig?: strin
     model,
     count: incidents.length,
     limit: { usd: roundUsd(sum('usd')), tokens: sum('tokens') },
-    warning: describeMissingPrice(prices, model, ports.llm.isSelfHosted),
+    warning: describeMissingPrice(await loadPrices(ports.llm, config.llm, ports.clock.now()), model),
     async run(onStart: (name: string, index: number) => void): Promise<IncidentReport> {
       const items: IncidentResult[] = [];
       for (const [index, incident] of incidents.entries()) {

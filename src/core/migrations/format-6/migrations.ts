@@ -1,6 +1,7 @@
 import type { Migration } from '../migration.ts';
 import { migrateFlapping } from './flapping.ts';
 import { migratePolicy } from './policy.ts';
+import { migratePrices } from './prices.ts';
 import { migrateUserSteps } from './user-steps.ts';
 import { migrateVerifications } from './verification.ts';
 import { migrateWorkflows } from './workflows.ts';
@@ -11,5 +12,6 @@ export const fromFormat6: readonly Migration[] = [
   migrateUserSteps,
   migrateVerifications,
   migrateFlapping,
+  migratePrices,
   migrateWorkflows,
 ];

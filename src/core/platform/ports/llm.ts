@@ -1,3 +1,4 @@
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { LlmSettings } from '../../../contracts/config/llm.ts';
 import type { LlmFailure, LlmMessage, LlmTask, LlmTier, ToolUse } from '../../../contracts/llm/call.ts';
 
@@ -84,6 +85,17 @@ export interface FailedCompletion {
   isInvalid?: true | undefined;
 }
 
+/** What a provider publishes about a model. */
+export interface ListedModel {
+  /** The size of the context window. */
+  contextTokens: number | undefined;
+  /** Returns the list price of one request, in US dollars. */
+  computeCost(usage: TokenUsage): number;
+}
+
+/** Looks up a model by its ID. Returns undefined if it is not listed, even if a model with a similar name is. */
+export type PriceList = (model: string) => ListedModel | undefined;
+
 /** An LLM provider. Use it only through `callLlm` and `runAgent`, which apply redaction and the budget. */
 export interface Llm {
   /** The models of each tier, the preferred one first. Undefined if no LLM is configured. */
@@ -96,6 +108,8 @@ export interface Llm {
   readonly isSelfHosted?: boolean;
   /** Sends a request to one model, and retries transient errors. */
   complete(request: CompletionRequest): Promise<Completion | FailedCompletion>;
+  /** Returns the provider's list prices at a time. Omitted if no model is called. */
+  loadPriceList?(at: Instant): Promise<PriceList>;
   /** Says when the provider will withdraw a model, if it has announced that. Omitted if the provider has no such API. */
   readRetirement?(model: string): Promise<string | undefined>;
 }

@@ -108,7 +108,7 @@ describe.each(providers)('native tool calls on %s', (provider) => {
 
   test('charges cache reads and writes at their own prices', async () => {
     const usage = { input: 10_000, cacheRead: 8000, cacheWrite: 1000, output: 100 };
-    const { run, readTotal } = await setUp([{ ...answer(), usage }], provider);
+    const { run, readTotal } = await setUp([{ ...answer(), usage }], provider, 'global.anthropic.claude-sonnet-4-6');
     await run();
     // 1,000 at $3, 8,000 at $0.30, 1,000 at $3.75 and 100 at $15 per million.
     expect(await readTotal()).toMatchObject({ inputTokens: 10_000, cachedTokens: 8000, costUsd: 0.01065 });

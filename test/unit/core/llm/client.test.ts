@@ -122,20 +122,16 @@ describe('budget', () => {
     ).toHaveLength(37);
   });
 
-  test('the dollar budget limits a hosted model without a price, until it has one', async () => {
+  test('a hosted model without a price is limited by tokens, and is not taken for a free one', async () => {
     const server = await startScriptedServer([{ ...valid, usage: { input: 1000, output: 2000 } }]);
     onTestFinished(server.close);
     const { ask, config } = openClient({ ...server.env, LLM_PROVIDER: 'anthropic', LLM_MODEL: 'claude-fable-9' });
-    config.llm.budget.perIncident.usd = 0.2;
-    expect(await ask()).toMatchObject({ ok: true, calls: [{ costUsd: 0.11, estimated: true }] });
-    expect(await ask()).toMatchObject({ failure: { hint: expect.stringContaining('claude-fable-9 has no price') } });
+    config.llm.budget.perIncident.usd = 0;
+    expect(await ask()).toMatchObject({ failure: { message: expect.stringContaining('claude-fable-9 has no price') } });
+    config.llm.budget.perIncident.usd = 0.05;
+    expect(await ask()).toMatchObject({ ok: true, calls: [{ costUsd: 0, unpricedTokens: 3000 }] });
     config.llm.prices['claude-fable-9'] = { input: 1, output: 1 };
-    expect(await ask()).toMatchObject({ ok: true, calls: [{ costUsd: 0.003, estimated: false }] });
-  });
-
-  test('an unknown version costs what its family does, as an estimate', async () => {
-    const { ask } = await setUp([valid], 'claude-sonnet-5-6');
-    expect(await ask()).toMatchObject({ calls: [{ costUsd: 0.0004, estimated: true }] });
+    expect(await ask()).toMatchObject({ ok: true, calls: [{ costUsd: 0.003, unpricedTokens: 0 }] });
   });
 
   test("sends the task's effort", async () => {

@@ -76,7 +76,8 @@ describe.each(providers)('on %s', (provider) => {
     const { ask, config, listModels } = await setUp(({ model }) => (model === first ? reply : choice), provider);
     // The time limit for one request alone would leave none for the second model.
     if (name === 'hangs') Object.assign(config.llm.tasks.drafting, { timeoutSeconds: 1.5, deadlineSeconds: 1.5 });
-    expect(await ask()).toMatchObject({ ok: true, calls: [{ status: 'failed' }, { model: second, costUsd: 0.0006 }] });
+    const costUsd = provider === 'bedrock' ? 0.00066 : 0.0006;
+    expect(await ask()).toMatchObject({ ok: true, calls: [{ status: 'failed' }, { model: second, costUsd }] });
     expect(listModels().lastIndexOf(first)).toBe(name === 'is overloaded' ? 2 : 0);
   });
 

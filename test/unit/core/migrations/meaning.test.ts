@@ -136,3 +136,17 @@ test.each([
   const { value } = await settings.read(tenant, 'suppression');
   expect(value.flapping).toEqual({ ...expected, quietSeconds: 600 });
 });
+
+test('a saved llm setting keeps only the prices that its owner changed or added', async () => {
+  const own = {
+    'gpt-4o': { input: 2, output: 10 },
+    'claude-opus-5-5': { input: 4, output: 20, cacheRead: 0.1 },
+    'qwen2.5': { input: 0, output: 0 },
+  };
+  const earlier = {
+    'gpt-4.1': { input: 2, output: 8 },
+    'global.anthropic.claude-sonnet-5-5': { input: 2, output: 10 },
+  };
+  const { settings } = await migrate(6, saved('llm', { ...defaults.llm, prices: { ...earlier, ...own } }));
+  expect((await settings.read(tenant, 'llm')).value.prices).toEqual(own);
+});
