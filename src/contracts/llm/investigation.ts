@@ -3,7 +3,6 @@ import { Resource } from '../common/resource.ts';
 import { Triage } from '../incidents/incident.ts';
 import { maxSequenceLength } from '../remediation/sequence.ts';
 
-// Replies use null instead of optional fields, because strict structured output requires every field.
 const name = z
   .string()
   .max(253)
@@ -20,19 +19,24 @@ const NamedObject = z.strictObject({ kind: z.string().regex(/^[A-Z][\w:.-]{0,199
 
 /** One step of a plan as a model proposes it. Nothing in it is trusted. */
 export const ProposedStep = z.strictObject({
-  action: z.string().max(100).describe('An action of `propose`, or the ID of a candidate plan'),
-  target: NamedObject.nullable().describe('Null for a candidate plan'),
+  /** An action, a runbook, or the ID of a candidate plan. */
+  action: z.string().max(100),
+  /** Null stands for the object of the finding, or the target of the candidate. */
+  target: NamedObject.nullable(),
   params: z.record(z.string().max(100), z.unknown()),
 });
 export type ProposedStep = z.infer<typeof ProposedStep>;
 
 /** The steps of one plan, in order. */
-export const ProposedPlan = z.array(ProposedStep).max(maxSequenceLength);
+const ProposedPlan = z.array(ProposedStep).max(maxSequenceLength);
+
+/** The most characters that are quoted of a line. */
+export const maxQuoteLength = 400;
 
 /** A statement, the ID of the observation that supports it, and a literal quote from that observation. */
 export const Statement = z.strictObject({
   observation: z.string().max(10),
-  quote: z.string().min(1).max(400),
+  quote: z.string().min(1).max(maxQuoteLength),
   text: z.string().min(1).max(400),
 });
 export type Statement = z.infer<typeof Statement>;
@@ -42,31 +46,22 @@ export const ProposedFinding = z.strictObject({
   statements: z.array(Statement).min(1).max(6),
   object: NamedObject,
   title: z.string().min(1).max(300),
-  cause: z.string().max(100).optional().describe("The cause ID of a rule's finding, if it is the same cause"),
+  /** The cause ID of a rule's finding, if it is the same cause. */
+  cause: z.string().max(100).optional(),
   confidence: z.number().min(0).max(1),
   ruledOut: z.array(z.string().min(1).max(300)).max(4),
   plan: ProposedPlan,
   objections: z.array(z.strictObject({ candidate: z.string().max(100), reason: z.string().min(1).max(400) })).max(10),
-  advice: z.string().max(600).nullable().describe('What no step can do, in words. Never a command'),
-  estimatedMinutes: z
-    .int()
-    .min(1)
-    .max(1440)
-    .optional()
-    .describe('How long the fix takes until the service works again'),
-  lastingFix: z
-    .strictObject({ advice: z.string().min(1).max(400), plan: ProposedPlan })
-    .optional()
-    .describe('Only if `plan` is a stopgap that leaves the cause in place: what removes it, in words and any steps'),
-  needsNoAction: z.boolean().optional().describe('True only if the evidence shows that nothing needs doing'),
+  /** What no step can do, in words. */
+  advice: z.string().max(600).nullable(),
+  /** How long the fix takes until the service works again. */
+  estimatedMinutes: z.int().min(1).max(1440).optional(),
+  /** Set if `plan` is a stopgap that leaves the cause in place: what removes it, in words and any steps. */
+  lastingFix: z.strictObject({ advice: z.string().min(1).max(400), plan: ProposedPlan }).optional(),
+  /** Set if the evidence shows that nothing needs doing. */
+  needsNoAction: z.boolean().optional(),
 });
 export type ProposedFinding = z.infer<typeof ProposedFinding>;
-
-const reason = z.string().max(1500);
-
-/** The input of the `answer` tool, which ends an investigation. */
-export const AgentAnswer = z.strictObject({ reason, finding: ProposedFinding.nullable() });
-export type AgentAnswer = z.infer<typeof AgentAnswer>;
 
 /** Redacted text that the agent was shown and can cite. */
 export const Observation = z.strictObject({
@@ -102,7 +97,7 @@ export type AgentStep = z.infer<typeof AgentStep>;
 /** Says in one line what a step did, such as `2. Read logs of pod/shop/cart-1 app`. */
 export function describeStep({ number, tool, input }: AgentStep): string {
   if (tool === 'answer') return `${number}. Answer`;
-  return tool === 'propose' ? `${number}. Check a fix (${input})` : `${number}. Read ${input || tool}`;
+  return `${number}. Read ${input || tool}`;
 }
 
 /**
@@ -141,6 +136,17 @@ export const Assessment = Triage.pick({ severity: true, category: true, summary:
   likelyFalsePositive: z.boolean(),
 });
 export type Assessment = z.infer<typeof Assessment>;
+
+/** A model's answer about an incident, with the text of the lines that it cites. */
+export const AgentAnswer = z.strictObject({
+  /** Shown on the step that gave the answer. */
+  reason: z.string(),
+  /** They answer a question, and are also those of the finding. */
+  statements: z.array(Statement).default([]),
+  finding: ProposedFinding.nullable(),
+  assessment: Assessment.optional(),
+});
+export type AgentAnswer = z.infer<typeof AgentAnswer>;
 
 /** The result of an investigation. Its finding is untrusted until `applyInvestigation` has validated it. */
 export const InvestigationResult = z.strictObject({

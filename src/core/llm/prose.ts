@@ -31,7 +31,7 @@ export const loadModelGuard = async (settings: Ports['settings'], tenant: string
 
 /** The fields that say what happened. All other text is advice, including answers to questions, which can instruct. */
 const explanationFields: Partial<Record<LlmTask, readonly string[]>> = {
-  investigation: ['reason', 'title', 'statements', 'ruledOut'],
+  investigation: ['reason', 'summary', 'title', 'statements', 'ruledOut'],
   hypothesis: ['statements', 'explanation'],
   triage: ['summary', 'likelyCause'],
   summary: ['statements'],

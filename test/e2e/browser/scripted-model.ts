@@ -54,10 +54,8 @@ async function explainDemoOutage(request: ScriptedRequest): Promise<ScriptedRepl
   if (input && input.turn > 0 && question !== undefined) {
     await answering.wait;
     const statements = [buildStatement(input, `The container ran out of memory. ${markup}`, limitQuote)];
-    return callAnswer({
-      statements,
-      ...(question.startsWith('Fix') && { fix: { object: cart, title, confidence: 0.6, plan: [raiseLimit] } }),
-    });
+    if (!question.startsWith('Fix')) return callAnswer({ statements });
+    return answerWith(buildFinding(input, { statements, title, confidence: 0.6, plan: [raiseLimit], advice: null }));
   }
   if (input?.turn === 0) return { reason: readReason, calls: [{ tool: 'objects', ...cart }] };
   if (input) {

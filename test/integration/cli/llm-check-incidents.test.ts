@@ -66,7 +66,7 @@ function answer(input: AgentInput, [object, title, ...steps]: Answer) {
   const [kind = '', namespace = '', name = ''] = object.split('/');
   const plan = steps.map((step) => (typeof step === 'string' ? candidateStep(findCandidate(input, step)) : step));
   const { id = '', text = '' } = input.observations.find(({ from }) => from === 'workload status') ?? {};
-  const statements = [{ observation: id, quote: text.slice(0, 40), text: 'See the status.' }];
+  const statements = [{ observation: `${id}1`, quote: text.slice(0, 40), text: 'See the status.' }];
   const candidates = input.observations.find(({ from }) => from === 'candidate plans')?.text.match(/^fix-\w+/gm) ?? [];
   const objections = plan.length > 0 ? [] : candidates.map((candidate) => ({ candidate, reason: 'It does not help.' }));
   return answerWith(buildFinding(input, { object: { kind, namespace, name }, title, statements, plan, objections }));

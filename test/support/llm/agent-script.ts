@@ -1,10 +1,19 @@
 // Scripts a model for the investigation agent.
-import type { Observation, ProposedFinding, ProposedStep } from '../../../src/contracts/llm/investigation.ts';
+import { readObservations } from '../../../src/adapters/demo/model/recording.ts';
+import type { WrittenAnswer } from '../../../src/contracts/llm/answer.ts';
+import type {
+  Assessment,
+  Observation,
+  ProposedFinding,
+  ProposedStep,
+  Statement,
+} from '../../../src/contracts/llm/investigation.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { ScriptedCall, ScriptedReply, ScriptedRequest } from './scripted-server.ts';
 
 /** What a model has been told so far, in any protocol. */
 export interface AgentInput {
+  /** The `id` of each is the letters with which the IDs of its lines start. */
   observations: Observation[];
   /** The inputs of the caller's messages, oldest first. */
   messages: Record<string, unknown>[];
@@ -19,19 +28,14 @@ export interface AgentInput {
 /** Returns undefined if the request does not come from an agent. */
 export function readAgentInput({ messages, tools, system }: ScriptedRequest): AgentInput | undefined {
   if (!tools.includes('answer') && !system.includes('"const":"answer"')) return undefined;
-  const parse = (from: typeof messages) =>
-    from
-      .filter(({ role }) => role !== 'assistant')
-      .flatMap(({ text }) => text.split('\n').filter((line) => line.startsWith('{')))
-      .map((line) => JSON.parse(line));
-  const listObservations = (from: typeof messages): Observation[] =>
-    parse(from).flatMap((part) => part.observations ?? part);
+  const listSent = (from: typeof messages) => from.filter(({ role }) => role !== 'assistant');
+  const listObservations = (from: typeof messages) => listSent(from).flatMap(readObservations);
   const latest = messages.slice(messages.findLastIndex(({ role }) => role === 'assistant') + 1);
   return {
     observations: listObservations(messages),
-    messages: parse(messages).flatMap(({ observations, ...input }) =>
-      observations && Object.keys(input).length > 0 ? [input] : [],
-    ),
+    messages: listSent(messages)
+      .flatMap(({ text }) => text.split('\n').filter((line) => line.startsWith('{')))
+      .map((line) => JSON.parse(line)),
     turn: messages.filter(({ role }) => role === 'assistant').length,
     problems: listObservations(latest).flatMap(({ from, text }) =>
       from === 'answer' && text !== 'Accepted.' ? text.split('\n') : [],
@@ -43,6 +47,13 @@ export function readAgentInput({ messages, tools, system }: ScriptedRequest): Ag
 /** A log line that no analyzer recognizes. */
 export const unknownError = 'arena planner: 100 slabs wanted, cgroup grants 64';
 
+/** Cites the line in which a quote starts. A stored observation, which no model is reading, is cited by its own ID. */
+function cite(observation: Observation | undefined, quote: string): string {
+  if (observation === undefined) return 'ZZ1';
+  const { id, text } = observation;
+  return /^o\d/.test(id) ? id : `${id}${text.slice(0, text.indexOf(quote)).split('\n').length}`;
+}
+
 /** Builds a finding on shop/cart that quotes `quote` from the first observation that contains it. */
 export const buildFinding = (
   { observations }: Pick<AgentInput, 'observations'>,
@@ -51,7 +62,10 @@ export const buildFinding = (
 ): ProposedFinding => ({
   statements: [
     {
-      observation: observations.find(({ text }) => text.includes(quote))?.id ?? 'none',
+      observation: cite(
+        observations.find(({ text }) => text.includes(quote)),
+        quote,
+      ),
       quote,
       text: 'It exits at startup.',
     },
@@ -67,12 +81,34 @@ export const buildFinding = (
   ...overrides,
 });
 
-/** Builds a call of the `answer` tool of any agent. */
-export const callAnswer = (answer: object): ScriptedReply => ({ calls: [{ tool: 'answer', ...answer }] });
+/** Builds a call of the `answer` tool of any agent. Its statements can be those of {@link buildStatement}. */
+export function callAnswer({ statements, ...answer }: { statements?: readonly Statement[]; [field: string]: unknown }) {
+  const cited = statements?.map(({ observation, text }) => ({ line: observation, text }));
+  return { calls: [{ tool: 'answer', ...(cited && { statements: cited }), ...answer }] } satisfies ScriptedReply;
+}
 
-/** Builds the answer of an investigation. */
-export const answerWith = (finding: object | null = null): ScriptedReply =>
-  callAnswer({ reason: 'See the log.', finding });
+const writeObject = ({ kind, namespace, name }: ProposedFinding['object']): string =>
+  [kind, namespace, name].filter(Boolean).join('/');
+const writePlan = (plan: readonly ProposedStep[]): WrittenAnswer['plan'] =>
+  plan.map(({ target, ...step }) => ({ ...step, ...(target && { target: writeObject(target) }) }));
+
+/** What a scripted answer says about an incident besides its cause. */
+const assessment = { severity: 'high', category: 'application', summary: 'See the log.' } as const;
+
+/** Builds an answer as a model writes it. `fields` replace those of {@link assessment}. */
+export function answerWith(finding: ProposedFinding | null = null, fields: Partial<Assessment> = {}): ScriptedReply {
+  const triage = { ...assessment, ...fields };
+  if (finding === null) return callAnswer({ statements: [], ...triage });
+  const { object, plan, advice, lastingFix, ...rest } = finding;
+  return callAnswer({
+    ...rest,
+    object: writeObject(object),
+    plan: writePlan(plan),
+    ...(advice !== null && { advice }),
+    ...(lastingFix && { lastingFix: { ...lastingFix, plan: writePlan(lastingFix.plan) } }),
+    ...triage,
+  });
+}
 
 /** Builds a step that edits fields of an object, such as `ConfigMap/cart`, in the incident's namespace. */
 export const patchStep = (object: string, ...edits: object[]): ProposedStep =>
@@ -92,7 +128,7 @@ export const commandStep = (object: string, command: object, params: object = {}
 export const findCandidate = ({ observations }: Pick<AgentInput, 'observations'>, text = ''): string =>
   observations
     .findLast(({ from }) => from === 'candidate plans')
-    ?.text.split(/\n\n(?=fix-)/)
+    ?.text.split(/\n+(?=fix-)/)
     .find((candidate) => candidate.includes(text))
     ?.split(' ', 1)[0] ?? 'none';
 
@@ -103,13 +139,14 @@ export const candidateStep = (id: string): ProposedStep => ({ action: id, target
 export const readQuestion = (request: ScriptedRequest) =>
   readAgentInput(request)?.messages[0]?.question as string | undefined;
 
-/** Builds a statement that quotes `quote` from the last observation that contains it, or else the start of the first. */
+/** Builds a statement that quotes `quote` from the last observation that contains it, or else the first line that can be cited. */
 export function buildStatement(
   { observations }: AgentInput,
   text: string,
-  quote = observations[0]?.text.slice(0, 40) ?? '',
-) {
-  return { observation: observations.findLast((item) => item.text.includes(quote))?.id ?? 'o1', quote, text };
+  quote = observations.find(({ type }) => type !== 'notice')?.text.slice(0, 40) ?? '',
+): Statement {
+  const cited = observations.findLast((item) => item.type !== 'notice' && item.text.includes(quote));
+  return { observation: cite(cited, quote), quote, text };
 }
 
 export type Turn = ScriptedCall | readonly ScriptedCall[] | ScriptedReply;

@@ -5,6 +5,7 @@ import { QuestionList } from '../../../src/contracts/llm/question.ts';
 import { createLocalLlm } from '../../../src/runtime/local/llm.ts';
 import {
   type AgentInput,
+  answerWith,
   buildFinding,
   buildStatement,
   callAnswer,
@@ -39,7 +40,7 @@ const validReplies = {
   instructions: { instructions: [] },
   insights: { insights: [], suggestions: [] },
   likelyCause: validTriage,
-  finding: { reason: 'Nothing stands out.', finding: null },
+  finding: { statements: [], severity: 'low', category: 'other', summary: 'Nothing stands out.' },
   statements: { statements: [{ text: 'The cart pods restarted.', sources: ['S1'] }] },
   reason: { reason: 'That is enough.' },
 };
@@ -58,10 +59,15 @@ export async function startValidModel(replies: Replies = {}) {
       );
     const fields = Object.keys(validReplies) as (keyof typeof validReplies)[];
     const schemas = `${request.system}${JSON.stringify(request.body.tools)}`;
-    const field = fields.find((name) => schemas.includes(`"${name}":{`));
+    const field = schemas.includes('"objections":{')
+      ? 'finding'
+      : fields.find((name) => schemas.includes(`"${name}":{`));
     if (field === undefined) return { status: 400 };
     const valid = validReplies[field];
-    return replies[field]?.(request) ?? (readAgentInput(request) ? callAnswer(valid) : { json: valid });
+    return (
+      replies[field]?.(request) ??
+      (readAgentInput(request) ? { calls: [{ tool: 'answer', ...valid }] } : { json: valid })
+    );
   });
   onTestFinished(model.close);
   return model;
@@ -118,10 +124,11 @@ export function answerWithFix(
   overrides: Partial<ProposedFinding> = {},
   quote = 'OOMKilled',
 ): ScriptedReply {
-  const { object, title, confidence, plan } = buildFinding(input, { plan: [setMemory('192Mi')], ...overrides });
   const live = { ...input, observations: input.observations.filter(({ type }) => type === 'cluster') };
   const statements = [buildStatement(live, 'It runs out of memory.', quote)];
-  return callAnswer({ statements, fix: { object, title, confidence, plan } });
+  return answerWith(
+    buildFinding(input, { statements, cause: undefined, advice: null, plan: [setMemory('192Mi')], ...overrides }),
+  );
 }
 
 export const setMemory = (memoryLimit: string): ProposedFinding['plan'][number] => ({

@@ -1,7 +1,8 @@
-import * as z from 'zod';
-import { parseJson, tryParseJson } from '../../../contracts/common/json.ts';
+import { parseJson } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { AgentAnswer, Observation } from '../../../contracts/llm/investigation.ts';
+import { WrittenAnswer } from '../../../contracts/llm/answer.ts';
+import { Observation } from '../../../contracts/llm/investigation.ts';
+import { headingMarks } from '../../../contracts/llm/lines.ts';
 import type { ChatMessage } from '../../../core/platform/ports/llm.ts';
 
 /** When the outage is started for a recording. */
@@ -12,25 +13,40 @@ export interface Recording {
   model: string;
   /** The replies as the model wrote them. The last one has the answer. */
   replies: { text: string; calls: { name: string; input: unknown }[] }[];
-  /** The observations that the answer quotes. `turn` is the number of replies before the model was shown each. */
+  /** The lines that the answer cites. */
   sources: Source[];
 }
 
-/** A quote of the recorded answer, and the observation that it came from. */
+/** A cited line, and the observation that it came from. `turn` is the number of replies before the model was shown it. */
 export interface Source {
+  line: string;
   quote: string;
   type: string;
   from: string;
   turn: number;
 }
 
-const Opening = z.object({ observations: z.array(Observation) });
+/** An observation as a model reads it. The ID of a line is `id` followed by its number. A notice has an empty `id`. */
+export type ShownObservation = Pick<Observation, 'id' | 'type' | 'from' | 'text'>;
 
-/** Lists the observations in the text and the tool results of a message. */
-export const readObservations = ({ text, results = [] }: ChatMessage): Observation[] => [
-  ...(Opening.safeParse(tryParseJson(text)).data?.observations ?? []),
-  ...results.flatMap((result) => Observation.safeParse(tryParseJson(result.text)).data ?? []),
-];
+/** Lists the observations in the tool results and the text of a message. */
+export function readObservations({ text, results = [] }: Pick<ChatMessage, 'text' | 'results'>): ShownObservation[] {
+  const sections = [...results.map((result) => result.text), text].join('\n').split(/\n(?=#)/);
+  return sections.flatMap((section) => {
+    const [heading = '', ...rest] = section.split('\n');
+    const type = Observation.shape.type.options.find((option) => heading.startsWith(headingMarks[option]));
+    if (type === undefined) return [];
+    const lines = rest.flatMap((line) => /^(?:(?<id>[A-Z]+)\d+|-)(?: |$)(?<text>.*)/.exec(line)?.groups ?? []);
+    const from = heading.slice(headingMarks[type].length);
+    return { id: lines[0]?.id ?? '', type, from, text: lines.map((line) => line.text).join('\n') };
+  });
+}
+
+/** Lists the lines of some observations that can be cited. */
+export const listShownLines = (observations: readonly ShownObservation[]): Omit<Source, 'turn'>[] =>
+  observations.flatMap(({ id, type, from, text }) =>
+    id === '' ? [] : text.split('\n').map((quote, index) => ({ line: `${id}${index + 1}`, quote, type, from })),
+  );
 
 /** Makes a recording of a conversation with native tool calls, whose last message is the model's answer. */
 export function toRecording(model: string, messages: readonly ChatMessage[]): Recording {
@@ -39,10 +55,9 @@ export function toRecording(model: string, messages: readonly ChatMessage[]): Re
     text,
     calls: calls.map(({ name, input }) => ({ name, input: parseJson(input) })),
   }));
-  const shown = user.flatMap((message, turn) => readObservations(message).map((item) => ({ ...item, turn })));
-  const { finding } = AgentAnswer.parse(replies.at(-1)?.calls.at(-1)?.input);
-  const sources = (finding?.statements ?? []).flatMap(({ observation, quote }) =>
-    shown.filter(({ id }) => id === observation).map(({ type, from, turn }) => ({ quote, type, from, turn })),
+  const shown = user.flatMap((message, turn) =>
+    listShownLines(readObservations(message)).map((item) => ({ ...item, turn })),
   );
-  return { model, replies, sources };
+  const { statements } = WrittenAnswer.parse(replies.at(-1)?.calls.at(-1)?.input);
+  return { model, replies, sources: statements.flatMap(({ line }) => shown.filter((item) => item.line === line)) };
 }

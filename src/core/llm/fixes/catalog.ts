@@ -56,9 +56,11 @@ export function toParamsJsonSchema(action: Action): Schema {
   return schema;
 }
 
-/** Formats an action in one line, such as `workload.scale {replicas:int}: Scale the workload`. Strings have no type. */
-export const formatSignature = (action: Action): string =>
-  `${action.id} ${formatType(toParamsJsonSchema(action), 0)}: ${action.title}`;
+/** Formats an action with its parameters, such as `workload.scale {replicas:int}`. Strings have no type. */
+export const formatCall = (action: Action): string => `${action.id} ${formatType(toParamsJsonSchema(action), 0)}`;
+
+/** Like {@link formatCall}, followed by what the action does. */
+export const formatSignature = (action: Action): string => `${formatCall(action)}: ${action.title}`;
 
 function formatType(schema: Schema | boolean | undefined, depth: number): string {
   if (typeof schema !== 'object' || schema.$ref !== undefined) return 'json';

@@ -126,7 +126,7 @@ function resolveStep(
   const action = listOfferedActions(subject).find((item) => item.id === id);
   if (action === undefined)
     return {
-      refused: `${/^[\w.-]+$/.test(id) ? id : 'its action'} is not a candidate plan, an active runbook or an action that \`propose\` lists`,
+      refused: `${/^[\w.-]+$/.test(id) ? id : 'its action'} is not a candidate plan, an active runbook or an action that the tool \`actions\` lists`,
     };
   const parsed = getParamsSchema(action).safeParse(params);
   if (!parsed.success)

@@ -30,7 +30,7 @@ const maxAwsResources = 4;
 const concurrency = 8;
 
 /** Lists the objects that the steps of a plan name. A command on an object that can be read must be a typed step. */
-export const listStepTargets = (plan: readonly ProposedStep[]): NamedObject[] =>
+const listStepTargets = (plan: readonly ProposedStep[]): NamedObject[] =>
   plan.flatMap(({ target, params }) => {
     const { program, args } = ProgramCommand.safeParse(params.command).data ?? {};
     const kind = program === 'kubectl' && args && findWrittenType(args, target?.namespace ?? undefined);

@@ -1,13 +1,13 @@
-import { AgentAnswer, type InvestigationResult, type Observation } from '../../../contracts/llm/investigation.ts';
+import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
 import type { LlmPorts } from '../client.ts';
-import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
-import { createProposeTool } from '../fixes/tool.ts';
+import { openLazily } from '../fixes/read-targets.ts';
+import { createActionsTool } from '../fixes/tool.ts';
 import { readConfiguration } from '../unknown-names.ts';
+import { createAnswerFormat } from './answer.ts';
 import { type Background, collectInitialObservations } from './context.ts';
 import { type AgentPause, type AgentRequest, runAgent } from './loop.ts';
 import { createReadTools, type ToolContext } from './tools.ts';
-import { validateFinding } from './validate.ts';
 
 /** What to investigate, where to read from, and whose budget pays. */
 export interface InvestigationRequest
@@ -47,8 +47,6 @@ export async function investigate(
   };
   const configuration = readConfiguration(subject.clusterState);
   const open = openLazily(() => context);
-  const validate = async ({ finding }: AgentAnswer, observations: readonly Observation[]) =>
-    validateFinding(finding, observations, await readTargets(subject, listNamedObjects(finding), open));
   const result = await runAgent(ports, {
     tenant,
     incident,
@@ -62,17 +60,10 @@ export async function investigate(
       input: { request: requests[continues ?? 'opening'], ...(refusals?.length && { refusals }) },
       observe: async () => (continues === 'refusal' ? [] : collectInitialObservations(context, request)),
     },
-    tools: [...createReadTools(context), createProposeTool(subject, open)],
-    answer: {
-      schema: AgentAnswer,
-      check: async (answer, observations) => (await validate(answer, observations)).problems,
-      async score(answer, observations) {
-        const { accepted } = await validate(answer, observations);
-        return accepted === undefined ? 0 : 1 + Number(Boolean(accepted.action ?? accepted.recommended));
-      },
-    },
+    tools: [...createReadTools(context), createActionsTool(subject)],
+    answer: createAnswerFormat({ subject, open }),
   });
   if (result.status === 'paused') return result;
   const { answer, model: _model, problems: _checkedAgainLater, ...rest } = result;
-  return { ...rest, finding: answer?.finding ?? null };
+  return { ...rest, finding: answer?.finding ?? null, ...(answer?.assessment && { assessment: answer.assessment }) };
 }

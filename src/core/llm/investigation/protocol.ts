@@ -1,10 +1,11 @@
 // Presents one stored conversation to a model, either with the provider's tool calls or as JSON in plain messages.
 import * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
-import { parseJson } from '../../../contracts/common/json.ts';
+import { isRecord } from '../../../contracts/common/json.ts';
+import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
-import type { Observation } from '../../../contracts/llm/investigation.ts';
+import { formatForModel } from '../../../contracts/llm/lines.ts';
 import type { ChatMessage, Completion, ToolSpec } from '../../platform/ports/llm.ts';
 import { countJsonBytes, type Prompt } from '../client.ts';
 import { describeReplyFormat, parseModelJson, toJsonSchema } from '../structured-output.ts';
@@ -25,16 +26,34 @@ const maxReplyBytes = 200_000;
 const maxJsonCalls = 4;
 
 // A saved prompt may describe an earlier reply format or other tools.
-const instructions = `Use the tools as their own descriptions say, whatever is said about tools or a reply format above. \
-Every reply calls at least one tool. Say in one short sentence what you are checking, and make all calls that do not depend on each other \
-in the same reply. Each result is an observation with an \`id\`. Finish by calling \`${answerTool}\`, as soon as you can.`;
-const lastRequest = `A limit has been reached. Call \`${answerTool}\` now, with what the observations so far support. Other tools will not run for this request.`;
+const instructions = `Use the tools as they describe themselves, whatever is said about tools or a reply format above. \
+Every reply calls a tool. Explain reads in one short sentence, and add no text to \`${answerTool}\`. \
+In the evidence, # starts what was observed, ## context, and ### a notice. Only a line with an ID can be cited.`;
+const lastRequest = `A limit has been reached. Call \`${answerTool}\` now, with what the evidence so far supports. Other tools will not run for this request.`;
 
 /** Describes a tool to a model. Providers require an object at the root, so any other input is wrapped in one. */
 export function toToolSpec({ name, description, input }: Omit<AgentTool, 'run'>): ToolSpec & { isWrapped: boolean } {
   const schema = toJsonSchema(input);
   const isWrapped = schema.type !== 'object';
   return { name, description, isWrapped, schema: isWrapped ? toJsonSchema(z.object({ input })) : schema };
+}
+
+/** Keywords that cost tokens in every request, and only say what a model does anyway. A call is checked against them too. */
+const obviousKeywords = ['additionalProperties', 'propertyNames', 'pattern', 'minLength', 'minimum'];
+
+/** Shortens the schema of a native tool. Only an answer is long enough to need its limits. */
+function shortenSchema(schema: Record<string, unknown>, keepsLimits: boolean): Record<string, unknown> {
+  const omitted = keepsLimits ? obviousKeywords : [...obviousKeywords, 'maxLength', 'maxItems'];
+  const shorten = (inner: unknown) => (isRecord(inner) ? shortenSchema(inner, keepsLimits) : inner);
+  const { properties, items, anyOf } = schema;
+  return {
+    ...Object.fromEntries(Object.entries(schema).filter(([keyword]) => !omitted.includes(keyword))),
+    ...(isRecord(properties) && {
+      properties: Object.fromEntries(Object.entries(properties).map(([name, inner]) => [name, shorten(inner)])),
+    }),
+    ...(items !== undefined && { items: shorten(items) }),
+    ...(Array.isArray(anyOf) && { anyOf: anyOf.map(shorten) }),
+  };
 }
 
 /** Uses JSON once a model has shown that it does not make native calls. A hosted model gets a second chance. */
@@ -60,7 +79,10 @@ export function buildPrompt(
   const previous = selectEntries(entries, 'reply').at(-1);
   const isContinued = previous?.protocol === protocol && previous.model === options.model;
   const shared = { messages, cache: true, ...(isContinued && { earlier: { tokens: previous.tokens } }) };
-  if (protocol === 'native') return { ...shared, system, tools };
+  if (protocol === 'native') {
+    const shortened = tools.map((tool) => ({ ...tool, schema: shortenSchema(tool.schema, tool.name === answerTool) }));
+    return { ...shared, system, tools: shortened };
+  }
   return {
     ...shared,
     system: `${system}\n\n${describeReplyFormat(toReplySchema(tools))}`,
@@ -89,17 +111,16 @@ function toMessages(
     const [entry, next] = [entries[index], entries[index + 1]];
     return entry?.type !== 'results' || (next?.type === 'results' && next.withdrawsResults)
       ? []
-      : entry.observations.map(omitInternalFields);
+      : entry.observations.map(formatForModel);
   };
   for (const [index, entry] of entries.entries()) {
     if (entry.type === 'message')
       addUserMessage(messages, {
-        text: JSON.stringify({ ...parseJson(entry.input), observations: entry.observations }),
+        text: [...entry.observations.map(formatForModel), sanitizeLine(entry.input)].join('\n'),
       });
     if (entry.type === 'results') {
       const observations = listResults(index);
-      if (protocol === 'json' && observations.length > 0)
-        addUserMessage(messages, { text: JSON.stringify({ observations }) });
+      if (protocol === 'json' && observations.length > 0) addUserMessage(messages, { text: observations.join('\n') });
       // The model never received these instructions, and they do not apply to the next message.
       if (entries[index + 1]?.type === 'end') continue;
       if (entry.problem !== undefined) addUserMessage(messages, { text: `Error: ${entry.problem}.` });
@@ -110,14 +131,11 @@ function toMessages(
     if (protocol === 'json' || entry.calls.length === 0) continue;
     // Providers require a result for every call, also if the attempt that should have run it was abandoned.
     const observations = listResults(index + 1);
-    const results = entry.calls.map(({ id }, n) => ({ id, text: JSON.stringify(observations[n] ?? 'No result.') }));
+    const results = entry.calls.map(({ id }, n) => ({ id, text: observations[n] ?? 'No result.' }));
     addUserMessage(messages, { text: '', results });
   }
   return messages;
 }
-
-const omitInternalFields = ({ link: _forUsers, resources: _forChecks, gap: _inText, ...observation }: Observation) =>
-  observation;
 
 /** Roles must alternate, so consecutive user messages become one. */
 function addUserMessage(messages: ChatMessage[], message: Pick<ChatMessage, 'text' | 'results'>): void {

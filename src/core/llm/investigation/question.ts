@@ -1,17 +1,12 @@
-import * as z from 'zod';
-import {
-  type InvestigationResult,
-  type Observation,
-  ProposedFinding,
-  Statement,
-} from '../../../contracts/llm/investigation.ts';
+import type { InvestigationResult, Observation, Statement } from '../../../contracts/llm/investigation.ts';
 import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { LlmPorts } from '../client.ts';
 import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
-import { createProposeTool } from '../fixes/tool.ts';
+import { createActionsTool } from '../fixes/tool.ts';
 import type { Configuration } from '../unknown-names.ts';
+import { createAnswerFormat } from './answer.ts';
 import { collectInitialObservations } from './context.ts';
 import type { ConversationRef } from './conversation.ts';
 import { describeGaps } from './gaps.ts';
@@ -38,42 +33,18 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
   fix?: InvestigationResult;
 }
 
-const Fix = ProposedFinding.pick({ object: true, title: true, confidence: true, plan: true });
-const Answer = z.strictObject({
-  statements: z.array(Statement).max(6),
-  fix: Fix.optional().describe('Only if the question asks for a fix or a change'),
-});
-type Answer = z.infer<typeof Answer>;
-
 /** Someone is waiting, and the worker has five minutes. */
 const timeLimitSeconds = 180;
 const noAnswer = 'The evidence and the documents that were read do not answer this question.';
 
-const toFinding = ({ statements }: Answer, fix: z.infer<typeof Fix>): ProposedFinding => ({
-  ...fix,
-  statements,
-  ruledOut: [],
-  objections: [],
-  advice: null,
-});
-
-/** Lets a model answer a question. A statement whose quote does not occur in what the model read is left out. */
+/** Lets a model answer a question. A statement that cites no line of what the model read is left out. */
 export async function answerQuestion(
   ports: LlmPorts & Pick<Ports, 'timer'>,
   task: QuestionTask,
 ): Promise<QuestionResult | AgentPause> {
   const { tenant, incident, conversation, question, earlier, live } = task;
   const reads = live && { subject: live.subject, open: openLazily(() => live) };
-  async function checkFix(answer: Answer, observations: readonly Observation[]) {
-    if (!reads || !answer.fix) return undefined;
-    const finding = toFinding(answer, answer.fix);
-    return validateFinding(
-      finding,
-      observations,
-      await readTargets(reads.subject, listNamedObjects(finding), reads.open),
-    );
-  }
-  const result = await runAgent<Answer>(ports, {
+  const result = await runAgent(ports, {
     tenant,
     incident,
     conversation,
@@ -86,41 +57,32 @@ export async function answerQuestion(
       input: { earlier, question },
       observe: async () => [...(await task.loadStored()), ...(live ? await collectInitialObservations(live, {}) : [])],
     },
-    tools: live && reads ? [...createReadTools(live), createProposeTool(reads.subject, reads.open)] : [],
-    answer: {
-      schema: live ? Answer : Answer.omit({ fix: true }),
-      async check(answer, observations) {
-        const problems = answer.statements.flatMap(
-          (statement, index) => checkQuote(statement, index, observations) ?? [],
-        );
-        return problems.length > 0
-          ? problems.map((problem) => `Rejected: ${problem}.`)
-          : ((await checkFix(answer, observations))?.problems ?? []);
-      },
-    },
+    tools: live && reads ? [...createReadTools(live), createActionsTool(reads.subject)] : [],
+    answer: createAnswerFormat(reads),
   });
   if (result.status === 'paused') return result;
-  const { status, answer, observations, problems } = result;
+  const { status, answer, observations } = result;
   if (answer === undefined) return { failure: result.failure ?? 'The model gave no answer. Ask again.', notes: [] };
   const statements = answer.statements.filter((statement, index) => !checkQuote(statement, index, observations));
   if (statements.length === 0 && answer.statements.length > 0)
-    return { failure: sanitizeReply(`The answer was not supported by its sources. ${problems.join(' ')}`), notes: [] };
+    return { failure: 'The answer was not supported by its sources. Ask again.', notes: [] };
 
-  const supported = { ...answer, statements };
-  const checked = await checkFix(supported, observations);
+  const { finding } = answer;
+  const checked =
+    reads &&
+    validateFinding(finding, observations, await readTargets(reads.subject, listNamedObjects(finding), reads.open));
   const notes = [
     ...(status === 'answered' ? [] : [`The model stopped reading ${describeLimit(status)}.`]),
     ...(statements.length < answer.statements.length
-      ? ['A part of the answer was left out, because its quote was not found.']
+      ? ['A part of the answer was left out, because the line that it cites does not exist.']
       : []),
     ...(checked?.problems ?? []).map(sanitizeReply),
     ...describeGaps(observations),
   ];
-  const fix = checked?.accepted?.action && answer.fix;
   return {
     answer: toCitedText(statements, observations, result.model),
     notes,
-    ...(fix && { fix: { status, steps: [], observations, finding: toFinding(supported, fix) } }),
+    ...(checked?.accepted?.action && { fix: { status, steps: [], observations, finding } }),
   };
 }
 

@@ -1,10 +1,23 @@
 import type { Quotation } from '../../../contracts/diagnosis/evidence.ts';
-import type { Observation, Statement } from '../../../contracts/llm/investigation.ts';
+import { maxQuoteLength, type Observation, type Statement } from '../../../contracts/llm/investigation.ts';
+import { listLines } from '../../../contracts/llm/lines.ts';
 import { normalizeQuote } from '../../../contracts/llm/quotes.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 
-/** A shorter quote would match almost any observation. */
+/** A shorter part of a line would match almost any observation. */
 const minQuoteLength = 8;
+
+/** Quotes the line that a model cites. If there is no such line, the result names no observation, and fails {@link checkQuote}. */
+export function quoteLine(id: string, observations: readonly Observation[]): Omit<Statement, 'text'> {
+  const [wanted] = /^[A-Z]+\d+/.exec(id.trim().toUpperCase()) ?? [];
+  for (const observation of observations) {
+    const line = listLines(observation).find((item) => item.id === wanted);
+    const quote = line?.text.trim().slice(0, maxQuoteLength);
+    // The cut may have split a surrogate pair.
+    if (quote) return { observation: observation.id, quote: quote.isWellFormed() ? quote : quote.slice(0, -1) };
+  }
+  return { observation: '', quote: 'none' };
+}
 
 /** Returns why a statement is not supported by a literal quote from an observation, if it is not. `index` is from 0. */
 export function checkQuote(
@@ -15,6 +28,8 @@ export function checkQuote(
   const cited = observations.find(({ id, type }) => id === statement.observation && type !== 'notice');
   if (cited === undefined) return `statement ${index + 1} cites evidence that does not exist`;
   const quote = normalizeQuote(statement.quote);
+  const isWholeLine = quote !== '' && listLines(cited).some(({ text }) => normalizeQuote(text) === quote);
+  if (isWholeLine) return undefined;
   if (quote.length < minQuoteLength) return `the quote of statement ${index + 1} is too short`;
   if (normalizeQuote(cited.text).includes(quote)) return undefined;
   return `the quote of statement ${index + 1} does not occur in ${cited.id} (${cited.from})`;

@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 import { formatIssues, toMendgateError } from '../../../contracts/common/errors.ts';
 import { isRecord } from '../../../contracts/common/json.ts';
-import { normalizeLine, normalizeText, truncateText } from '../../../contracts/common/text.ts';
+import { normalizeLine, normalizeText, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
@@ -18,6 +18,8 @@ import type { AgentTool } from './tool.ts';
 /** What the `answer` tool accepts. Its `reason`, if it has one, is shown as the reason of the step. */
 export interface AnswerFormat<Answer> {
   schema: z.ZodType<Answer>;
+  /** Set if the model writes a shorter form, from which the answer is made. */
+  written?: { schema: z.ZodType; complete(written: unknown, observations: readonly Observation[]): Answer };
   /** Returns a sentence for each part that is rejected. The model may correct them `maxRepairs` times. */
   check?(answer: Answer, observations: readonly Observation[]): readonly string[] | Promise<readonly string[]>;
   /** If no answer is free of problems, the one with the highest score is returned, and of those the latest. */
@@ -41,25 +43,25 @@ const stepOutputLength = 600;
 /** Local models put long reasoning in `think`. Nova puts its short explanation in `thinking`. */
 const reasoningMarkup = /^\s*<think>.*?<\/think>|<\/?thinking>/gs;
 
-/** Numbers and redacts results. Quotes are later compared with this text, which is what the model sees. */
+/** Numbers and redacts results. Cited lines are later taken from this text, which is what the model sees. */
 export const toObservations = (results: readonly Result[], entries: readonly ConversationEntry[]): Observation[] => {
   const count = listObservations(entries).length;
   return results.map((result, index) => ({
     id: `o${count + index + 1}`,
     ...result,
-    from: redactText(result.from).toWellFormed(),
+    from: redactText(sanitizeText(result.from)).toWellFormed(),
     ...(result.gap !== undefined && {
       gap: truncateText(maskPersonalData(redactText(result.gap)), stepOutputLength).toWellFormed(),
     }),
-    text: truncateText(redactText(result.text), maxResultLength).toWellFormed(),
+    text: truncateText(redactText(sanitizeText(result.text)), maxResultLength).toWellFormed(),
   }));
 };
 
 /** Describes the `answer` tool. */
-export const describeAnswer = ({ schema }: AnswerFormat<unknown>): Omit<AgentTool, 'run'> => ({
+export const describeAnswer = ({ schema, written }: AnswerFormat<unknown>): Omit<AgentTool, 'run'> => ({
   name: answerTool,
-  description: 'Gives your final answer. If a part is rejected, correct or remove it and send the whole answer again.',
-  input: schema,
+  description: 'Gives your answer. If a part is refused, you are told why, and send the whole answer again.',
+  input: written?.schema ?? schema,
 });
 
 /**
@@ -87,10 +89,8 @@ export async function runCalls<Answer>(
     const same = earlier.get(toCallKey(call));
     // A notice may report a failure that has passed.
     if (same !== undefined && same.type !== 'notice')
-      return {
-        result: { type: 'notice', from: 'repeated call', text: `See ${same.id}. Read something else or answer.` },
-      };
-    earlier.set(toCallKey(call), { id: `o${seen.length + index + 1}`, type: 'context' });
+      return refuse(call, 'You have already made this call. Read something else or answer.');
+    earlier.set(toCallKey(call), { type: 'context' });
     try {
       return { result: await tool.run(parsed.data, seen), isProgress: same === undefined };
     } catch (error) {
@@ -163,8 +163,8 @@ const toCallKey = ({ name, input }: ToolUse): string =>
   );
 
 /** Covers only the latest message, because the target may have changed before it. */
-function indexEarlierCalls(entries: readonly ConversationEntry[]): Map<string, Pick<Observation, 'id' | 'type'>> {
-  const index = new Map<string, Pick<Observation, 'id' | 'type'>>();
+function indexEarlierCalls(entries: readonly ConversationEntry[]): Map<string, Pick<Observation, 'type'>> {
+  const index = new Map<string, Pick<Observation, 'type'>>();
   for (const [position, entry] of entries.entries()) {
     if (entry.type === 'message') index.clear();
     const next = entries[position + 1];
@@ -184,8 +184,11 @@ async function checkAnswer<Answer>(
 ): Promise<CallResult> {
   // A notice can repeat what the model wrote.
   const evidence = observations.filter(({ type }) => type !== 'notice');
+  const tool = describeAnswer(format);
+  const written = parseInput(tool.input, readInput(tool, call));
+  if (!written.parsed.success) return refuse(call, `Invalid input: ${formatIssues(written.parsed.error)}`);
   // Commands are checked after the corrections, so that the guard sees the same fields as the caller.
-  const json = checkReply(parseInput(format.schema, readInput(describeAnswer(format), call)).json, {
+  const json = checkReply(format.written?.complete(written.parsed.data, evidence) ?? written.json, {
     ...checks,
     evidence,
   });

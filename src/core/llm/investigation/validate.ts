@@ -49,16 +49,19 @@ export interface AcceptedFinding {
 export const maxLlmConfidence = 0.7;
 
 /**
- * Checks the citations, object and plan of a model's finding.
+ * Checks the citations, object and plan of a model's finding. A statement that cites nothing is left out. If that leaves
+ * no evidence from the cluster, the finding is rejected with its plan.
  *
  * @returns What is accepted of it, and a sentence for each part that is rejected.
  */
 export function validateFinding(
-  finding: ProposedFinding | null,
+  proposed: ProposedFinding | null,
   observations: readonly Observation[],
   subject: InvestigationSubject,
 ): { accepted?: AcceptedFinding; problems: string[] } {
-  if (finding === null) return { problems: [] };
+  if (proposed === null) return { problems: [] };
+  const supported = proposed.statements.filter((statement, index) => !checkQuote(statement, index, observations));
+  const finding = supported.length > 0 ? { ...proposed, statements: supported } : proposed;
   const ref = resolveObject(finding.object, subject, observations);
   const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
   // The reason for a rejection can repeat what the model wrote.

@@ -227,7 +227,7 @@ export function buildFaultAlert({ labels }: LlmFault, name: string, isFiring: bo
   return { ...group, status, alerts: alerts.map((alert) => ({ ...alert, ...fields })) };
 }
 
-/** Reads the log, tries the fix with `propose`, and answers with it whatever the result. Returns undefined for any other incident. */
+/** Reads the log, and answers with the fix whether or not it is refused. Returns undefined for any other incident. */
 export function answerLlmFault(input: AgentInput): ScriptedReply | undefined {
   const find = (source: string) => input.observations.find(({ from }) => from === source);
   const [namespace, id, variant] =
@@ -241,7 +241,7 @@ export function answerLlmFault(input: AgentInput): ScriptedReply | undefined {
   const readLog = fault.labels
     ? { tool: 'logs', name: Object.values(fault.labels)[0] }
     : { tool: 'aws_logs', kind: fault.object.kind, name: `${namespace}/${fault.object.name}`, filter: 'partition' };
-  if (input.turn === 0) return { calls: [readLog, { tool: 'propose', plan }] };
+  if (input.turn === 0) return { calls: [readLog] };
   // The record of an earlier incident can quote the same line, and is no evidence.
   const observations = input.observations.filter(({ type }) => type === 'cluster');
   return answerWith(buildFinding({ observations }, { object, cause: 'other', title: fault.log, plan }, fault.log));

@@ -82,7 +82,7 @@ test('the steps of an answer are visible while the model works, and each claim l
 
   const quotation = question?.answer?.sources[0]?.quotation;
   const { body } = await server.send('GET', `${path}/observations/${quotation?.observation}`, { as: 'vera' });
-  expect(splitAtQuote(String(body.text), quotation?.quote ?? '')?.match).toBe('memory":"64Mi');
+  expect(splitAtQuote(String(body.text), quotation?.quote ?? '')?.match).toContain('memory":"64Mi');
   const listed = await server.send('GET', `${path}/conversations?id=${question?.id}`, { as: 'vera' });
   expect(Conversation.array().parse(listed.body.items)[0]?.steps[0]?.observation).toBe(quotation?.observation);
 

@@ -240,7 +240,7 @@ describe('a misbehaving model', () => {
     ['truncated JSON', [{ text: '{"reason":"The pod', truncated: true }]],
     [
       'a malformed step',
-      scriptAgent([], (input) => answerWith({ ...buildFinding(input), plan: [{ id: 'namespace.delete' }] })),
+      scriptAgent([], (input) => answerWith(buildFinding(input, { plan: [{ id: 'namespace.delete' } as never] }))),
     ],
     ['a request for Secrets', [{ calls: [readSecret] }]],
     ['a hang', [{ fault: 'hang' }]],

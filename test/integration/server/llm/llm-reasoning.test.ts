@@ -151,7 +151,9 @@ describe('a follow-up question', () => {
     const question = await ask(server, 'Has this happened before?');
     expect(question?.answer).toMatchObject({
       text: 'Yes. [1]',
-      sources: [{ from: expect.stringContaining(pastIncident.title), message: 'We raised the limit.' }],
+      sources: [
+        { from: expect.stringContaining(pastIncident.title), message: expect.stringContaining('We raised the limit.') },
+      ],
     });
     await processLlmJob.invoke(server.ports, { kind: 'question', tenant, incident, question: question?.id });
     expect(requests).toHaveLength(2);
@@ -160,8 +162,8 @@ describe('a follow-up question', () => {
   });
 
   test.each([
-    ['words that occur nowhere', 'o1'],
-    ['KubePodCrashLooping', 'o999'],
+    ['words that occur nowhere', 'A999'],
+    ['KubePodCrashLooping', 'ZZ1'],
   ])('fails if the answer quotes %j from %s', async (quote, observation) => {
     const { server } = await startServerWithLlm(quoting(quote, observation));
     await server.openApprovalRequest();

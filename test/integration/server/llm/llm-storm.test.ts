@@ -33,7 +33,7 @@ async function simulateStorm(hasModel: boolean) {
     models: { cheap: ['claude-haiku-4-5'], strong: ['claude-sonnet-4-6'] },
     complete: () =>
       new Promise((resolve) => {
-        const input = JSON.stringify({ reason: 'Nothing is known.', finding: null });
+        const input = JSON.stringify({ statements: [], summary: 'Nothing is known.' });
         const usage = { inputTokens: 1, outputTokens: 1 };
         calls.add({
           until: addSeconds(server.now(), modelSeconds),

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { toRecording } from '../../../../src/adapters/demo/model/recording.ts';
 import { selectReply } from '../../../../src/adapters/demo/model/replay.ts';
 import { createLlm } from '../../../../src/adapters/llm/llm.ts';
+import { formatForModel } from '../../../../src/contracts/llm/lines.ts';
 import { isRecordingOf } from '../../../../src/contracts/llm/recording.ts';
 import type { ChatMessage } from '../../../../src/core/platform/ports/llm.ts';
 
@@ -11,38 +12,34 @@ const call = (name: string, input: object): ChatMessage => ({
   calls: [{ id: '1', name, input: JSON.stringify(input) }],
 });
 const buildConversation = (pod: string, id: string, log: string, followUp = ''): ChatMessage[] => [
-  { role: 'user', text: JSON.stringify({ observations: [{ id: 'o1', type: 'cluster', from: 'pods', text: pod }] }) },
+  { role: 'user', text: formatForModel({ id: 'o1', type: 'cluster', from: 'pods', text: pod }) },
   call('logs', { name: pod }),
   {
     role: 'user',
     text: followUp,
-    results: [{ id: '1', text: JSON.stringify({ id, type: 'cluster', from: pod, text: log }) }],
+    results: [{ id: '1', text: formatForModel({ id, type: 'cluster', from: pod, text: log }) }],
   },
 ];
-const quote = '2026-01-01T10:00:00.000Z FATAL bad table';
-const finding = {
-  statements: [{ observation: 'o2', quote, text: 'It has crashed since 13:54.' }],
-  object: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
+const quote = '2026-01-01T10:00:00.000Z FATAL bad table  [x3 since 09:58:00]';
+const answer = {
+  statements: [{ line: 'B1', text: 'It has crashed since 13:54.' }],
+  object: 'Deployment/shop/cart',
   title: 'The table is bad',
-  confidence: 0.7,
   ruledOut: ['The release of 24 October, on 10.0.0.1:8080'],
-  plan: [],
-  objections: [],
-  advice: 'Correct it.',
 };
 const recording = toRecording('model', [
   ...buildConversation('cart-4444444444-bbbbb', 'o2', quote),
-  call('answer', { reason: '', finding }),
+  call('answer', answer),
 ]);
 const replay = (messages: ChatMessage[]) => JSON.parse(selectReply(recording, messages).calls[0]?.input ?? '');
 const pod = 'cart-5555555555-ccccc';
 
-test('a replay fits a run with other pod names, times and observation IDs', () => {
-  const messages = buildConversation(pod, 'o7', '2027-02-02T11:11:11.111Z FATAL bad table');
+test('a replay fits a run with other pod names, times and line IDs', () => {
+  const messages = buildConversation(pod, 'o7', 'started\n2027-02-02T11:11:11.111Z FATAL bad table');
   expect(replay(messages.slice(0, 1))).toEqual({ name: pod });
-  expect(replay(messages).finding).toMatchObject({
+  expect(replay(messages)).toMatchObject({
     title: '[Recording] The table is bad',
-    statements: [{ observation: 'o7', quote: 'FATAL bad table' }],
+    statements: [{ line: 'G2' }],
   });
 });
 
@@ -52,9 +49,9 @@ test('a replay moves the times in its prose to the run', () => {
     type: 'notice',
     from: 'scope',
     text: 'The evidence was collected at 2027-01-05T00:02:20.000Z.',
-  };
-  const opening: ChatMessage = { role: 'user', text: JSON.stringify({ observations: [scope] }) };
-  expect(replay([opening, ...buildConversation(pod, 'o2', quote).slice(1)]).finding).toMatchObject({
+  } as const;
+  const opening: ChatMessage = { role: 'user', text: formatForModel(scope) };
+  expect(replay([opening, ...buildConversation(pod, 'o2', quote).slice(1)])).toMatchObject({
     statements: [{ text: 'It has crashed since 23:56.' }],
     ruledOut: ['The release of 27 December, on 10.0.0.1:8080'],
   });
@@ -70,7 +67,7 @@ test.each([
   ['the model is told something new', buildConversation(pod, 'o2', quote, 'Your plan was refused.')],
   ['the recording has ended', [...buildConversation(pod, 'o2', quote), call('answer', {})]],
 ])('a replay has no finding if %s', (_, messages) => {
-  expect(replay(messages).finding).toBeNull();
+  expect(replay(messages)).toEqual({ statements: [], summary: expect.stringContaining('No reply was recorded') });
 });
 
 test('a recording that is configured as a model counts as none, and never applies to a real cluster', () => {

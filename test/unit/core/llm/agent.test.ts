@@ -326,7 +326,7 @@ describe('bad replies', () => {
     ['invalid input', { tool: 'read', name: 7 }, 'Invalid input'],
     ['input that is not JSON', raw('{"name":'), 'Invalid input'],
     ['a tool that throws', read('broken'), 'Failed'],
-    ['the same call twice', [read('b'), read('b')], 'See o1'],
+    ['the same call twice', [read('b'), read('b')], 'already made this call'],
     ['too many calls', Array.from({ length: 11 }, (_, n) => read(`${n}`)), 'can make 10 calls'],
     ['a truncated reply', { calls: [read('unused')], truncated: true }, 'cut off'],
     ['prose', { text: 'It is the disk.' }, 'no valid tool call'],

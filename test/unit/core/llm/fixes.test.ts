@@ -8,7 +8,7 @@ import { listRollbackOrder } from '../../../../src/contracts/remediation/step.ts
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { isLinked } from '../../../../src/core/llm/fixes/targets.ts';
-import { createProposeTool } from '../../../../src/core/llm/fixes/tool.ts';
+import { createActionsTool, listIncidentActions } from '../../../../src/core/llm/fixes/tool.ts';
 import { getChangeId } from '../../../../src/core/llm/investigation/reads/changes.ts';
 import { validateFinding } from '../../../../src/core/llm/investigation/validate.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
@@ -216,7 +216,7 @@ describe('a value', () => {
       'more new text than an approver can confirm',
     ],
     [setEnv('PROFILE', `${'fast '.repeat(18)}+49 151 23456789`), 'an approver could not read it'],
-    [buildStep('workload.set-image', 'Deployment/orders'), 'an action that `propose` lists'],
+    [buildStep('workload.set-image', 'Deployment/orders'), 'an action that the tool `actions` lists'],
     [
       { ...setEnv('A', 'b'), target: { kind: 'Deployment', namespace: 'payroll', name: 'orders' } },
       'outside the scope',
@@ -637,36 +637,43 @@ describe('an ECS service', () => {
     expect(plan([scale(3), scale(4)], subject)).toEqual(refusal('cannot be one of several steps'));
   });
 
-  test('is also offered the AWS actions that only a user can run', () => {
-    const offered = createProposeTool(subject, expect.unreachable).description.match(/^[\w.-]+(?= \{)/gm);
-    expect(offered).toEqual(expect.arrayContaining(['change.revert', 'ecs.scale', 'ecs.redeploy', 'runbook.flush']));
-    expect(offered).not.toContain('workload.restart');
+  test('is also offered the AWS actions that only a user can run, and no Kubernetes action', () => {
+    expect(listIncidentActions(subject, '').join('\n')).toMatch(/ecs\.redeploy .*ecs\.scale .*runbook\.flush /s);
+    expect(createActionsTool(subject).description).toContain('change.revert {');
+    expect(createActionsTool(subject).description).not.toContain('workload.restart');
   });
 });
 
-describe('the tool', () => {
-  const tool = createProposeTool(store, expect.unreachable);
-  const run = async (step: ProposedStep) => (await tool.run({ plan: [step] })).text;
+describe('the actions', () => {
+  const tool = createActionsTool(store);
 
-  test('lists the actions compactly', () => {
+  test('are described in every request if they are common, and otherwise on request', async () => {
     expect(tool.description).toContain('object.patch {edits:[{path,replace?,value?:json,ask?:boolean}]}');
-    expect(tool.description).not.toMatch(/set-command|set-env|node\.drain|ecs\./);
-    expect(tool.description.length).toBeLessThan(4500);
+    expect(tool.description).not.toMatch(/pvc\.expand \{|runbook\.flush/);
+    const { text } = await tool.run({});
+    expect(text).toMatch(/pvc\.expand \{size\}.*runbook\.flush \{/s);
+    expect(text).not.toMatch(/set-command|set-env|node\.drain|ecs\./);
   });
 
-  test('returns the diff, or the schema of invalid parameters', async () => {
-    expect(await run(setEnv('HTTP_TIMEOUT_MS', 2000))).toMatch(/^-.*50"\n\+.*2000"$/m);
-    expect(await run(buildStep('workload.scale', 'Deployment/orders', { count: 3 }))).toContain(
-      '"required":["replicas"]',
+  test('are refused with their schema if a parameter is invalid', () => {
+    expect(plan(buildStep('workload.scale', 'Deployment/orders', { count: 3 }))).toEqual(
+      refusal('"required":["replicas"]'),
     );
   });
 
   test.each([
-    [{ host: 'orders', depth: 'deep', batch: 200 }, 'Accepted'],
-    [{ host: 'orders-db-staging' }, 'cannot choose this value of host'],
-    [{ host: 'orders; reboot' }, 'Refused'],
-    [{ batch: 2222 }, 'Refused'],
-  ])('checks the runbook parameters %j', async (params, result) => {
-    expect(await run(buildStep('runbook.flush', 'Deployment/orders', params))).toContain(result);
+    [{ host: 'orders', depth: 'deep', batch: 200 }, /^$/],
+    [{ host: 'orders-db-staging' }, /cannot choose this value of host/],
+    [{ host: 'orders; reboot' }, /was rejected/],
+    [{ batch: 2222 }, /was rejected/],
+  ])('include a runbook, whose parameters %j are checked', (params, result) => {
+    const finding = buildFinding(
+      { observations },
+      {
+        object: { kind: 'Deployment', namespace: null, name: 'orders' },
+        plan: [buildStep('runbook.flush', 'Deployment/orders', params)],
+      },
+    );
+    expect(validateFinding(finding, observations, store).problems.join()).toMatch(result);
   });
 });
