@@ -36,9 +36,9 @@ export function readObservations({ text, results = [] }: Pick<ChatMessage, 'text
     const [heading = '', ...rest] = section.split('\n');
     const type = Observation.shape.type.options.find((option) => heading.startsWith(headingMarks[option]));
     if (type === undefined) return [];
-    const lines = rest.flatMap((line) => /^(?:(?<id>[A-Z]+)\d+|-)(?: |$)(?<text>.*)/.exec(line)?.groups ?? []);
+    const lines = rest.map((line) => /^(?:([A-Z]+)\d+|-)(?: |$)(.*)/.exec(line)).filter((match) => match !== null);
     const from = heading.slice(headingMarks[type].length);
-    return { id: lines[0]?.id ?? '', type, from, text: lines.map((line) => line.text).join('\n') };
+    return { id: lines[0]?.[1] ?? '', type, from, text: lines.map(([, , content]) => content).join('\n') };
   });
 }
 
