@@ -39,7 +39,7 @@ export function toToolSpec({ name, description, input }: Omit<AgentTool, 'run'>)
 }
 
 /** Keywords that cost tokens in every request, and only say what a model does anyway. A call is checked against them too. */
-const obviousKeywords = ['additionalProperties', 'propertyNames', 'pattern', 'minLength', 'minimum'];
+const obviousKeywords = ['propertyNames', 'pattern', 'minLength', 'minimum'];
 
 /** Shortens the schema of a native tool. Only an answer is long enough to need its limits. */
 function shortenSchema(schema: Record<string, unknown>, keepsLimits: boolean): Record<string, unknown> {

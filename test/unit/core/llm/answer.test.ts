@@ -37,6 +37,7 @@ test('one short answer gives the cause, the plan, the triage and the summary', a
   const assessment = { severity: 'high', category: 'network', summary: 'Requests to web fail.' };
   const { result, record, requests } = await answer(() => assessment);
   expect(requests).toHaveLength(1);
+  expect(JSON.stringify(requests[0]?.body.tools)).toContain('"params":{"type":"object","additionalProperties":{}}');
   expect(result.assessment).toEqual({ ...assessment, likelyFalsePositive: false });
   expect(record).toMatchObject({
     actions: [{ id: 'object.patch' }],
