@@ -2,22 +2,27 @@ import Anthropic from '@anthropic-ai/sdk';
 import * as z from 'zod';
 import type { CompletionRequest } from '../../core/platform/ports/llm.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
+import { isClaude, selectThinking } from './models.ts';
 import {
   type Attempt,
   isCachePoint,
   limitedFetch,
   type Provider,
   parseSplitUsage,
+  RefusalError,
   readOriginal,
-  selectThinking,
   toInputObject,
 } from './provider.ts';
 
-/** Thinking blocks have no `text`. */
-const Reply = z.object({
-  content: z.array(z.looseObject({ type: z.string().optional(), text: z.string().default('') })),
+/** Thinking blocks have no `text`, and only a call has the other fields. */
+const Block = z.object({
+  type: z.string().optional(),
+  text: z.string().default(''),
+  id: z.string().default(''),
+  name: z.string().default(''),
+  input: z.unknown().default({}),
 });
-const ToolUse = z.object({ id: z.string(), name: z.string(), input: z.unknown().default({}) });
+const Reply = z.object({ content: z.array(Block) });
 const cacheControl = { cache_control: { type: 'ephemeral' } } as const;
 
 /** Creates a provider for the Anthropic Messages API. */
@@ -25,11 +30,11 @@ export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): 
   // Unlike OpenAI's, this SDK adds the version to the path.
   const baseURL = baseUrl.replace(/\/v1\/?$/, '');
   return async (request, { signal, apiKey, unsupported }) => {
-    const { model, system, schema, tools, maxTokens } = request;
+    const { model, system, schema, tools } = request;
     const cache = request.cache === true && !unsupported.has('cache');
-    const { effort, thinking, temperature } = selectThinking(request, unsupported);
+    const { effort, thinking, temperature, maxTokens } = selectThinking(request, unsupported);
     const outputConfig: Anthropic.OutputConfig = {
-      ...(effort !== undefined && { effort }),
+      ...(effort !== undefined && isClaude(model) && { effort }),
       ...(schema &&
         !unsupported.has('schema') && { format: { type: 'json_schema', schema: toStructuralSchema(schema) } }),
     };
@@ -58,16 +63,24 @@ export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): 
         }),
         max_tokens: maxTokens,
         ...(thinking && { thinking }),
-        // Deprecated by the API. If a model rejects it, the request is repeated without it.
         ...(temperature !== undefined && { temperature }),
         ...(Object.keys(outputConfig).length > 0 && { output_config: outputConfig }),
       },
       { signal },
     );
     const { content } = Reply.parse(response);
-    const calls = content.filter(({ type }) => type === 'tool_use').map((block) => ToolUse.parse(block));
+    const calls = content.filter(({ type }) => type === 'tool_use');
     const hasReasoning = content.some(({ type }) => type === 'thinking' || type === 'redacted_thinking');
-    const { usage } = response;
+    const usage = parseSplitUsage(
+      response.usage?.input_tokens,
+      response.usage?.output_tokens,
+      response.usage?.cache_read_input_tokens,
+      response.usage?.cache_creation_input_tokens,
+    );
+    if (response.stop_reason === 'refusal') {
+      const { category, explanation } = response.stop_details ?? {};
+      throw new RefusalError([category ?? 'refusal', explanation].filter(Boolean).join(': '), usage);
+    }
     return {
       ok: true,
       text: content.map(({ text }) => text).join(''),
@@ -76,12 +89,7 @@ export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): 
         original: hasReasoning ? JSON.stringify(response.content.filter(isNotBlank)) : undefined,
       }),
       truncated: response.stop_reason === 'max_tokens' || response.stop_reason === 'model_context_window_exceeded',
-      usage: parseSplitUsage(
-        usage?.input_tokens,
-        usage?.output_tokens,
-        usage?.cache_read_input_tokens,
-        usage?.cache_creation_input_tokens,
-      ),
+      usage,
     };
   };
 }

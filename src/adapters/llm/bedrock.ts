@@ -13,32 +13,34 @@ import { parseInferenceProfile } from '../../contracts/llm/bedrock-model.ts';
 import type { ChatMessage, CompletionRequest, ToolSpec } from '../../core/platform/ports/llm.ts';
 import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
+import { isClaude, isOpenAiModel, selectThinking, type Thinking } from './models.ts';
 import {
   type Attempt,
   isCachePoint,
   maxResponseBytes,
   type Provider,
   parseSplitUsage,
+  RefusalError,
   ResponseTooLargeError,
   readOriginal,
   replyName,
-  selectThinking,
+  separateResults,
   toInputObject,
 } from './provider.ts';
 
-/** Blocks of other types, such as `reasoningContent`, count as empty text. A filtered reply may have no content. */
-const Content = z
-  .array(
-    z.object({
-      text: z.string().default(''),
-      toolUse: z
-        .object({ toolUseId: z.string().default(''), name: z.string().default(''), input: z.json().default({}) })
-        .optional(),
-    }),
-  )
-  .default([]);
-/** Any value is accepted, because Bedrock adds new ones. */
-const StopReason = z.string();
+/** Blocks of other types, such as `reasoningContent`, count as empty text. */
+const Block = z.object({
+  text: z.string().default(''),
+  toolUse: z
+    .object({ toolUseId: z.string().default(''), name: z.string().default(''), input: z.json().default({}) })
+    .optional(),
+});
+/** A filtered reply may have no content. Any stop reason is accepted, because Bedrock adds new ones. */
+const Reply = z.object({
+  output: z.object({ message: z.object({ content: z.array(Block).optional() }).optional() }).optional(),
+  stopReason: z.string(),
+});
+const refusalReasons = ['content_filtered', 'guardrail_intervened', 'refusal'];
 const truncationReasons = ['max_tokens', 'model_context_window_exceeded'];
 /** Other models reject a cache point. It is tried for an application inference profile without a model ID. */
 const cachingModels = /claude-(3-5-haiku|3-7|[a-z]+-\d)|amazon\.nova|^arn:.*application-inference-profile/;
@@ -61,21 +63,31 @@ export function createBedrockProvider(endpoint?: string, region?: string): Provi
   );
   return async (request, { signal, unsupported }) => {
     const format = selectOutputFormat(request, unsupported);
-    const { effort, thinking, temperature } = selectThinking(request, unsupported);
+    const thinking = selectThinking(request, unsupported);
+    const { effort, temperature, maxTokens } = thinking;
+    const modelFields = toModelFields(request.model, thinking);
     const cache = request.cache === true && !unsupported.has('cache') && cachingModels.test(request.model);
     const command = new ConverseCommand({
       modelId: parseInferenceProfile(request.model)?.arn ?? request.model,
       // Tools precede the system prompt, so this point covers them. Nova accepts none among the tools.
       system: [{ text: request.system }, ...(cache ? [cachePoint] : [])],
       messages: toMessages(request, unsupported, cache),
-      inferenceConfig: { maxTokens: request.maxTokens, temperature },
+      inferenceConfig: { maxTokens, temperature },
       ...format,
       // A forced tool call rules out thinking.
-      ...(thinking && !format.toolConfig?.toolChoice && { additionalModelRequestFields: { thinking } }),
-      ...(effort !== undefined && { outputConfig: { ...format.outputConfig, effort } }),
+      ...(modelFields && !format.toolConfig?.toolChoice && { additionalModelRequestFields: modelFields }),
+      ...(effort !== undefined && isClaude(request.model) && { outputConfig: { ...format.outputConfig, effort } }),
     });
-    const { output, stopReason, usage } = await client.send(command, { abortSignal: signal });
-    const content = Content.parse(output?.message?.content);
+    const response = await client.send(command, { abortSignal: signal });
+    const { output, stopReason } = Reply.parse(response);
+    const usage = parseSplitUsage(
+      response.usage?.inputTokens,
+      response.usage?.outputTokens,
+      response.usage?.cacheReadInputTokens,
+      response.usage?.cacheWriteInputTokens,
+    );
+    if (refusalReasons.includes(stopReason)) throw new RefusalError(stopReason, usage);
+    const content = output?.message?.content ?? [];
     const calls = content
       .flatMap(({ toolUse }) => toolUse ?? [])
       .map(({ toolUseId: id, name, input }) => ({ id, name, input: JSON.stringify(input) }));
@@ -83,17 +95,23 @@ export function createBedrockProvider(endpoint?: string, region?: string): Provi
     return {
       ok: true,
       ...(request.tools
-        ? { text, calls, original: toOriginal(output?.message?.content) }
+        ? { text, calls, original: toOriginal(response.output?.message?.content) }
         : { text: calls[0]?.input ?? text }),
-      truncated: truncationReasons.includes(StopReason.parse(stopReason)),
-      usage: parseSplitUsage(
-        usage?.inputTokens,
-        usage?.outputTokens,
-        usage?.cacheReadInputTokens,
-        usage?.cacheWriteInputTokens,
-      ),
+      truncated: truncationReasons.includes(stopReason),
+      usage,
     };
   };
+}
+
+/** Each family of models has its own field for thinking. */
+function toModelFields(model: string, { effort, thinking }: Thinking): Json | undefined {
+  if (effort === undefined) return undefined;
+  if (thinking) return { thinking };
+  if (model.includes('openai.gpt-oss')) return { reasoning_effort: effort };
+  if (isOpenAiModel(model)) return { reasoning: { effort } };
+  if (!/amazon\.nova-\d/.test(model)) return undefined;
+  // With a high effort, Nova rejects a limit on its output, which the budget needs.
+  return { reasoningConfig: { type: 'enabled', maxReasoningEffort: effort === 'high' ? 'medium' : effort } };
 }
 
 /** The API can return a blank text block, but does not accept one. */
@@ -114,17 +132,9 @@ function toOriginal(content: readonly ContentBlock[] = []): string | undefined {
 const fromStoredBlock = (block: StoredBlock): ContentBlock =>
   'redacted' in block ? { reasoningContent: { redactedContent: Buffer.from(block.redacted, 'base64') } } : block;
 
-/** Drops the text beside calls, and gives the text beside results its own turn. Roles must alternate. */
-function separateText(message: ChatMessage): ChatMessage[] {
-  const { text, calls = [], results = [] } = message;
-  if (calls.length > 0) return [{ role: 'assistant', text: '', calls }];
-  if (results.length === 0 || text.trim() === '') return [message];
-  return [
-    { role: 'user', text: '', results },
-    { role: 'assistant', text: 'I have read the results.' },
-    { role: 'user', text },
-  ];
-}
+/** Drops the text beside calls, and gives the text beside results its own turn. */
+const separateText = (message: ChatMessage): ChatMessage[] =>
+  message.calls?.length ? [{ role: 'assistant', text: '', calls: message.calls }] : separateResults(message);
 
 function toMessages(request: CompletionRequest, unsupported: Attempt['unsupported'], cache: boolean): Message[] {
   const messages = unmixedModels.test(request.model) ? request.messages.flatMap(separateText) : request.messages;

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
-import type { LlmFailure } from '../../contracts/llm/call.ts';
+import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { type LlmFailure, refusalHint } from '../../contracts/llm/call.ts';
 import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
 import type { LlmConfig } from './config.ts';
-import { ResponseTooLargeError } from './provider.ts';
+import { RefusalError, ResponseTooLargeError } from './provider.ts';
 
 /** The fields that the errors of the three SDKs may have. */
 interface SdkError extends Error {
@@ -20,6 +20,7 @@ const apiHints = {
   unavailable: 'Check that the LLM provider is running and reachable at LLM_BASE_URL.',
   unauthorized: 'Set LLM_API_KEY, or store a valid key as the secret llm-api-key.',
   rejected: "Check LLM_MODEL, the model's context size, and LLM_BASE_URL, which usually ends in /v1.",
+  refused: refusalHint,
 } satisfies Partial<Record<LlmFailure['reason'], string>>;
 const bedrockHints = {
   ...apiHints,
@@ -78,6 +79,10 @@ const invalidRequestStatuses = new Set([400, 413, 422]);
 /** Bedrock's daily quota and the spending limits of OpenAI and Anthropic have no `Retry-After`. A short wait does not help. */
 const lastingLimit = /too many tokens per day|insufficient_quota|credit balance|API usage limits/i;
 const lastingLimitSeconds = 3600;
+/** The codes with which OpenAI and Azure decline a prompt before the model has read it. */
+const policyCodes = /^(content_filter|invalid_prompt|(cyber|bio)_policy|\w*policy_violation)$/;
+const malformedHint =
+  'Check that LLM_BASE_URL is the address of that API. If it is, report this message as a defect of Mendgate.';
 
 /** Converts anything that a provider threw to a failure with a corrective hint. */
 export function toFailedAttempt(
@@ -95,8 +100,14 @@ export function toFailedAttempt(
   const status = error.status ?? error.$metadata?.httpStatusCode;
   if (thrown instanceof DOMException && thrown.name === 'TimeoutError')
     return { ...fail('timeout', 'the LLM did not answer in time', true), isUnanswered: true };
+  if (error instanceof RefusalError || policyCodes.test(String(error.code))) {
+    const usage = error instanceof RefusalError ? error.usage : undefined;
+    const mayBeBilled = error instanceof RefusalError && usage === undefined;
+    const message = `the model or its provider's filter declined the request for its content (${readMessage(error)})`;
+    return { ...fail('refused', message, mayBeBilled), isInvalid: true, usage };
+  }
   if (status !== undefined && status >= 300) {
-    const message = `the LLM provider returned HTTP ${status}: ${error.message.replace(/^\d{3} /, '')}`;
+    const message = `the LLM provider returned HTTP ${status}: ${readMessage(error)}`;
     const retryAfter = error.headers?.get('retry-after') ?? error.$response?.headers?.['retry-after'];
     const isLasting = lastingLimit.test(`${error.code} ${message}`);
     const isAboutAccess =
@@ -111,8 +122,11 @@ export function toFailedAttempt(
     };
   }
   if (cause instanceof ResponseTooLargeError) return fail('rejected', "the LLM provider's response is too large", true);
-  if (error instanceof z.ZodError || cause instanceof SyntaxError)
-    return fail('rejected', `the response does not follow the ${provider} API`, true);
+  if (error instanceof z.ZodError || cause instanceof SyntaxError) {
+    const problem = error instanceof z.ZodError ? formatIssues(error) : 'it is not JSON';
+    const message = `the response does not follow the ${provider} API: ${problem}`;
+    return { ok: false, failure: { reason: 'rejected', message, hint: malformedHint }, mayBeBilled: true };
+  }
   if (
     error instanceof MendgateError ||
     error.name === 'CredentialsProviderError' ||
@@ -124,6 +138,8 @@ export function toFailedAttempt(
   return { ...fail('unavailable', message, wasConnected), ...(!wasConnected && { isUnanswered: true }) };
 }
 
+/** An SDK puts the status before the provider's message. */
+const readMessage = ({ message }: Error) => message.replace(/^\d{3} /, '');
 const findRootCause = (error: Error): SdkError => (error.cause instanceof Error ? findRootCause(error.cause) : error);
 
 function classifyStatus(status: number): keyof typeof apiHints {

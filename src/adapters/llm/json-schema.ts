@@ -30,6 +30,16 @@ export const toGrammarSchema = (schema: Schema): Schema =>
     describeBounds,
   );
 
+/** Whether OpenAI can enforce a converted schema: every value has a type, and every object is closed and has no optional field. */
+export function isStrictSchema(schema: Schema): boolean {
+  const { type, $ref, anyOf, items, properties = {}, required = [], additionalProperties, $defs = {} } = schema;
+  const fields = Object.keys(properties as Schema);
+  if ((type ?? $ref ?? anyOf) === undefined || additionalProperties) return false;
+  if (fields.some((name) => !(required as string[]).includes(name))) return false;
+  const children = [Object.values(properties as Schema), Object.values($defs as Schema), anyOf ?? [], items ?? []];
+  return children.flat().every((child) => isStrictSchema(child as Schema));
+}
+
 const isBound = (keyword: string): boolean => /^(min|max)(imum|Length|Items)$/.test(keyword);
 
 /** No prompt repeats a tool's schema, so the model would only learn of a dropped bound from a failed call. */

@@ -6,6 +6,7 @@ import type { Completion, CompletionRequest, FailedCompletion, Llm } from '../..
 import { isSelfHosted, type LlmConfig } from './config.ts';
 import { disabledLlm } from './disabled.ts';
 import { toFailedAttempt } from './errors.ts';
+import { isOpenAiReasoningModel, lacksReasoning } from './models.ts';
 import { optionalFeatures, type Provider } from './provider.ts';
 
 /** Dependencies of {@link createLlm}. */
@@ -17,10 +18,11 @@ export interface LlmDependencies {
 }
 
 type Feature = keyof typeof optionalFeatures;
+const features = Object.keys(optionalFeatures) as Feature[];
 
 /** An SDK is loaded on first use, to keep it out of the startup time of every command. */
 const providers: Record<LlmConfig['provider'], (config: LlmConfig) => Promise<Provider>> = {
-  openai: async ({ baseUrl }) => (await import('./openai.ts')).createOpenAiProvider(baseUrl),
+  openai: async ({ baseUrl }) => (await import('./openai/provider.ts')).createOpenAiProvider(baseUrl),
   anthropic: async ({ baseUrl }) => (await import('./anthropic.ts')).createAnthropicProvider(baseUrl),
   bedrock: async ({ baseUrl, region }) => (await import('./bedrock.ts')).createBedrockProvider(baseUrl, region),
 };
@@ -94,8 +96,13 @@ const contextError = /context.(size|length|window)|(prompt|input) is too long|to
 const toolError = /tool|function|jinja|schema|grammar/i;
 
 /** Whether leaving out a feature could change the request. */
-function isUsed(feature: Feature, { schema, cache, messages }: CompletionRequest): boolean {
+function isUsed(feature: Feature, request: CompletionRequest, provider: LlmConfig['provider']): boolean {
+  const { model, schema, cache, effort, reasoningTokens, messages } = request;
+  if (feature === 'chatCompletions' || feature === 'legacyMaxTokens') return provider === 'openai';
+  if (feature === 'responses') return provider === 'openai' && isOpenAiReasoningModel(model);
   if (feature === 'cache') return cache === true;
+  if (feature === 'effort') return effort !== undefined;
+  if (feature === 'reasoningTokens') return Boolean(reasoningTokens) && !lacksReasoning(model);
   if (feature === 'reasoning') return messages.some(({ original }) => original !== undefined);
   return schema !== undefined || !['strict', 'schema', 'tool'].includes(feature);
 }
@@ -115,8 +122,7 @@ async function sendRequest(
   for (;;) {
     try {
       if (config.provider !== 'bedrock') apiKey ??= (await secrets?.read('llm-api-key'))?.[0]?.trim() || undefined;
-      const temperature = unsupported.has('temperature') ? undefined : request.temperature;
-      const completion = await provider({ ...request, temperature }, { signal, apiKey, unsupported });
+      const completion = await provider(request, { signal, apiKey, unsupported });
       unsupportedByModel.set(request.model, new Set([...(unsupportedByModel.get(request.model) ?? []), ...remembered]));
       return completion;
     } catch (error) {
@@ -126,15 +132,17 @@ async function sendRequest(
       // llama.cpp answers 500 if it cannot use tools, and Bedrock 424 if a model has written an invalid call.
       if ((isAboutTools && message.includes('HTTP 500')) || (request.tools && message.includes('HTTP 424')))
         return { ...failed, rejectsTools: true };
-      if (reason === 'rejected' && !failed.mayBeBilled && contextError.test(message))
-        return { ...failed, isTooLong: true };
       if (reason !== 'rejected' || failed.mayBeBilled) return failed;
-      const feature = (Object.keys(optionalFeatures) as Feature[]).find(
-        (name) => !unsupported.has(name) && isUsed(name, request) && optionalFeatures[name].test(message),
+      // A prompt that is too long may still fit without the room for reasoning.
+      const isTooLong = contextError.test(message);
+      const feature = (isTooLong ? ['reasoningTokens' as const] : features).find(
+        (name) =>
+          !unsupported.has(name) && isUsed(name, request, config.provider) && optionalFeatures[name].test(message),
       );
+      if (feature === undefined && isTooLong) return { ...failed, isTooLong };
       if (feature === undefined) return isAboutTools ? { ...failed, rejectsTools: true } : failed;
       unsupported.add(feature);
-      if (feature !== 'reasoning' && !schemaSpecificError.test(message)) remembered.add(feature);
+      if (feature !== 'reasoning' && !isTooLong && !schemaSpecificError.test(message)) remembered.add(feature);
     }
   }
 }

@@ -4,15 +4,20 @@ import type { ChatMessage, Completion, CompletionRequest } from '../../core/plat
 
 /** Request features that some models reject, each with a pattern for the error message. The first match applies. */
 export const optionalFeatures = {
+  // Before `effort`, which this message also names.
+  chatCompletions: /v1\/responses/,
+  // A gateway may serve OpenAI's models only through Chat Completions.
+  responses: /HTTP 40[45]: (?!.*\bitem\b)/i,
   temperature: /temperature/i,
   // Before `schema`, because both are part of `output_config`.
-  effort: /effort|adaptive/i,
-  cache: /cache_?control|cache_?point|caching/i,
+  effort: /effort|adaptive|reasoningConfig|not support thinking|think value/i,
+  cache: /cache_?control|cache_?point|prompt_cache|caching/i,
   // Signed reasoning is valid only after the same prompt, which a changed setting or an upgrade can alter.
-  reasoning: /signature|thinking|reasoning_?(content|details)/i,
+  reasoning: /signature|thinking|encrypted|reasoning_?(content|details)|\bitem\b/i,
   legacyMaxTokens: /max_completion_tokens/,
+  reasoningTokens: /max(imum)?[_ ]?(\w+[_ ])?tokens|context.(size|length|window)|request too large/i,
   strict: /\bstrict\b|invalid schema for response_format/i,
-  schema: /output_?config|response_format|output format|structured output|schema|grammar/i,
+  schema: /output_?config|response_format|text\.format|output format|structured output|schema|grammar/i,
   tool: /tool/i,
 } as const;
 
@@ -24,30 +29,8 @@ export interface Attempt {
   unsupported: ReadonlySet<keyof typeof optionalFeatures>;
 }
 
-/** Sends one request without retries, and rejects with the SDK's error. */
+/** Sends one request without retries, and rejects with the SDK's error or a {@link RefusalError}. */
 export type Provider = (request: CompletionRequest, attempt: Attempt) => Promise<Completion>;
-
-/** The request parameters that control how a model thinks. */
-interface Thinking extends Pick<CompletionRequest, 'effort' | 'temperature'> {
-  thinking?: { type: 'adaptive' };
-}
-
-/**
- * Claude accepts an effort from version 4.6, and thinks by default from version 5. The versions between think only if
- * asked to, and then reject a temperature.
- *
- * @see Amazon Bedrock User Guide, "Adaptive thinking" and "Extended thinking".
- */
-export function selectThinking(
-  { model, effort, temperature }: CompletionRequest,
-  unsupported: Attempt['unsupported'],
-): Thinking {
-  // A date can follow the major version, as in `claude-sonnet-4-20250514`.
-  const [, major = 0, minor = 0] = /claude-[a-z]+-(\d+)(?:-(\d\d?)\b)?/.exec(model) ?? [];
-  if (effort === undefined || unsupported.has('effort')) return { temperature };
-  if (Number(major) >= 5) return { effort, temperature };
-  return Number(major) === 4 && Number(minor) >= 6 ? { effort, thinking: { type: 'adaptive' } } : { temperature };
-}
 
 /** The name of the reply's schema or tool. */
 export const replyName = 'reply';
@@ -57,6 +40,16 @@ const maxResponseValues = 100_000;
 
 /** A response body exceeded {@link maxResponseBytes}, or has too many JSON values. */
 export class ResponseTooLargeError extends Error {}
+
+/** A model or its provider's filter has declined a request for its content. The message is the provider's reason. */
+export class RefusalError extends Error {
+  readonly usage: Completion['usage'];
+
+  constructor(reason: string, usage: Completion['usage']) {
+    super(reason);
+    this.usage = usage;
+  }
+}
 
 /** A `fetch` that limits the response size. It does not follow redirects, which would forward the prompt and key. */
 export const limitedFetch: typeof fetch = async (url, init) => {
@@ -119,6 +112,17 @@ export const isCachePoint = ({ messages }: CompletionRequest, index: number): bo
 /** Returns a reply as the provider sent it, unless the provider has refused its reasoning. */
 export const readOriginal = <T>({ original }: ChatMessage, unsupported: Attempt['unsupported']): T | undefined =>
   original === undefined || unsupported.has('reasoning') ? undefined : parseJson(original);
+
+/** Gives the text beside tool results its own turn, for a model that expects to reply to them first. */
+export function separateResults(message: ChatMessage): ChatMessage[] {
+  const { text, results = [] } = message;
+  if (results.length === 0 || text.trim() === '') return [message];
+  return [
+    { role: 'user', text: '', results },
+    { role: 'assistant', text: 'I have read the results.' },
+    { role: 'user', text },
+  ];
+}
 
 /** Returns a call's input for sending it back. Providers reject a conversation in which it is not an object. */
 export function toInputObject(input: string): Record<string, unknown> {

@@ -18,11 +18,11 @@ const TaskSettings = z.strictObject({
   tier: LlmTier,
   /** Replaces the tier's models for this task. It can list fallback models, with commas. */
   model: z.string().min(1).max(300).optional(),
-  /** Omit it for models that accept only their default temperature. */
+  /** It is not sent to a model that accepts only its default temperature. */
   temperature: z.number().min(0).max(2).optional(),
-  /** How much the model thinks before it replies. Sent only to Claude 4.6 and later. */
+  /** How much the model thinks before it replies. It is sent to every model that takes it. */
   effort: z.enum(['low', 'medium', 'high']).optional(),
-  /** The maximum length of a reply, including the model's thinking. */
+  /** The maximum length of a reply. A hosted model gets up to 4,000, 8,000 or 16,000 more for thinking, by `effort`. */
   maxTokens: z.int().min(1).max(32_000),
   /** The time limit for one request. */
   timeoutSeconds: z.number().positive().max(300),

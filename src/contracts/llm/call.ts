@@ -44,6 +44,7 @@ export const LlmFailure = z.object({
     'unavailable',
     'unauthorized',
     'rejected',
+    'refused',
   ]),
   message: z.string(),
   hint: z.string(),
@@ -52,6 +53,10 @@ export type LlmFailure = z.infer<typeof LlmFailure>;
 
 /** The failures after which the same request may succeed. */
 export const transientReasons: ReadonlySet<LlmFailure['reason']> = new Set(['throttled', 'timeout', 'unavailable']);
+
+/** What to do when a model has declined a request for its content. */
+export const refusalHint =
+  'Safety filters can react to attack strings in logs. List a fallback model after this one, because another model usually answers.';
 
 /** The result of every call in a deployment without an LLM. */
 export const notConfigured: LlmFailure = {
@@ -118,10 +123,15 @@ export type LlmCounter = z.infer<typeof LlmCounter>;
 const Demotion = z.object({ model: z.string(), until: Instant });
 export type Demotion = z.infer<typeof Demotion>;
 
-/** Whether the provider answered the most recent call, and which models have failed lately. */
+/** A prompt that a model has declined, by the length and hash of its text. It is not sent to that model until this time. */
+const Refusal = z.object({ model: z.string(), length: z.int(), sha256: z.string(), until: Instant });
+export type Refusal = z.infer<typeof Refusal>;
+
+/** Whether the provider answered the most recent call, and which models have failed or refused lately. */
 export const LlmHealth = z.object({
   status: z.enum(['ok', ...LlmFailure.shape.reason.options]),
   demotions: z.array(Demotion).optional(),
+  refusals: z.array(Refusal).optional(),
 });
 export type LlmHealth = z.infer<typeof LlmHealth>;
 

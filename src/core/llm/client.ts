@@ -10,6 +10,7 @@ import {
   type LlmTask,
   notConfigured,
   type PromptName,
+  refusalHint,
 } from '../../contracts/llm/call.ts';
 import { isRecording } from '../../contracts/llm/recording.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
@@ -18,9 +19,10 @@ import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { addCharges, noCharge, priceTokens } from './cost.ts';
 import { type ModelAttempt, tryModels } from './fallback.ts';
-import { checkCharge, saveCall, saveHealth } from './ledger.ts';
+import { checkCharge, loadRefusals, saveCall, saveHealth, saveRefusal } from './ledger.ts';
 import { findPrice, loadPrices, type Prices } from './prices.ts';
 import { loadModelGuard, type TextChecks } from './prose.ts';
+import { repeatsRefusal, toRefusal } from './refusals.ts';
 import {
   describeReplyFormat,
   parseReply,
@@ -98,6 +100,9 @@ const maxExcerptLength = 1000;
 const promptOverheadTokens = 1000;
 /** Some small models count a 1280x720 image as about 37,000 tokens. */
 const maxImageTokens = 40_000;
+/** The output that a model may use for thinking, besides the task's limit on its reply. */
+const reasoningTokensByEffort = { low: 4000, medium: 8000, high: 16_000 };
+const minReasoningTokens = 1000;
 
 /** Returns the size of a value as JSON. */
 export const countJsonBytes = (value: unknown): number => new TextEncoder().encode(JSON.stringify(value)).length;
@@ -199,9 +204,6 @@ const describeModel = (
   isLocal: isSelfHosted && findPrice(prices, model) === undefined,
 });
 
-/** Whether a model without a price costs nothing. */
-const isFree = ({ isSelfHosted, model }: CallContext) => isSelfHosted || isRecording(model);
-
 /** Returns the context for a request to another of the task's models. */
 export const selectModel = (
   context: CallContext,
@@ -215,13 +217,14 @@ export const selectModel = (
 function priceWorstCase(
   context: CallContext,
   { system, messages, schema, tools, image, cache, earlier }: Prompt,
+  reasoningTokens = 0,
 ): LlmCharge {
   const textTokens =
     earlier?.tokens === undefined
       ? countJsonBytes(messages) + Math.ceil(countJsonBytes([system, schema ?? tools]) / (cache ? 2 : 1))
       : earlier.tokens + countJsonBytes(messages.at(-1));
   const inputTokens = textTokens + promptOverheadTokens + (image ? maxImageTokens : 0);
-  const usage = { inputTokens, outputTokens: context.task.maxTokens };
+  const usage = { inputTokens, outputTokens: context.task.maxTokens + reasoningTokens };
   const uncached = priceTokens(context, usage);
   // The cache may have expired, and writing to it can cost more or less than plain input.
   const written = cache ? priceTokens(context, { ...usage, cacheWriteTokens: inputTokens }) : uncached;
@@ -265,12 +268,52 @@ function toRecordedPrompt({ system, messages, tools, earlier }: Prompt): Pick<Ll
   };
 }
 
+/** Says why a prompt cannot be sent, whatever the budget has left. */
+function checkPrompt(context: CallContext, prompt: Prompt, at: Instant): Outcome<never> | undefined {
+  const { model, prices, isSelfHosted, settings } = context;
+  const bytes = countJsonBytes(toRecordedPrompt(prompt));
+  if (context.deadline <= at)
+    return fail(
+      'timeout',
+      'no time is left for another LLM call',
+      'Use a faster model, or raise the deadline in the llm setting.',
+    );
+  if (bytes > maxPromptBytes)
+    return fail(
+      'too_large',
+      `the prompt has ${bytes} bytes, and the limit is ${maxPromptBytes}`,
+      'Narrow the scope or collect fewer log lines.',
+    );
+  const hasUnknownCost = !isSelfHosted && !isRecording(model) && findPrice(prices, model) === undefined;
+  if (hasUnknownCost && Object.values(settings.budget).some(({ usd }) => usd === 0))
+    return fail(
+      'budget_exceeded',
+      `the LLM budget of $0 allows only free models, and ${model} has no price`,
+      'Raise the budget, or add the model to prices in the llm setting.',
+    );
+  return undefined;
+}
+
+/**
+ * Returns how many tokens a model may use for thinking. The budget must also cover another request without them, because
+ * one that gets no answer is charged in full. A local model gets none: its context is small, and its replies are free.
+ */
+async function selectReasoningTokens(store: Store, context: CallContext, prompt: Prompt, at: Instant): Promise<number> {
+  const { request, settings, task, isLocal } = context;
+  if (task.effort === undefined || isLocal) return 0;
+  for (let tokens = reasoningTokensByEffort[task.effort]; tokens >= minReasoningTokens; tokens /= 2) {
+    const charge = addCharges(priceWorstCase(context, prompt, tokens), priceWorstCase(context, prompt));
+    if ((await checkCharge(store, { ...request, at }, settings.budget, charge)) === undefined) return tokens;
+  }
+  return 0;
+}
+
 /**
  * Reserves the worst-case charge and sends the request to one model. After a reply, the caller must call `settle`, which
  * replaces the reservation with the reported usage. It can take many attempts, so a reply that should survive a crash is
  * stored first.
  *
- * @returns No `completion` if the request was not sent.
+ * @returns No `completion` if no model would be sent the request, and no `call` if this one was not.
  */
 export async function makeCall<T>(
   { llm, store, clock }: LlmPorts,
@@ -283,54 +326,21 @@ export async function makeCall<T>(
   completion?: Completion | FailedCompletion;
   settle?(): Promise<void>;
 }> {
-  const { request, settings, model } = context;
-  const { tenant, incident, task } = request;
+  const { settings, model } = context;
+  const { tenant, incident, task } = context.request;
   const { tier, temperature, effort, maxTokens, timeoutSeconds } = context.task;
   const at = clock.now();
-  const deadlineSeconds = secondsBetween(at, context.deadline);
-  const recorded = toRecordedPrompt(prompt);
-  const promptBytes = countJsonBytes(recorded);
-  if (deadlineSeconds <= 0)
-    return {
-      outcome: fail(
-        'timeout',
-        'no time is left for another LLM call',
-        'Use a faster model, or raise the deadline in the llm setting.',
-      ),
-    };
-  if (promptBytes > maxPromptBytes)
-    return {
-      outcome: fail(
-        'too_large',
-        `the prompt has ${promptBytes} bytes, and the limit is ${maxPromptBytes}`,
-        'Narrow the scope or collect fewer log lines.',
-      ),
-    };
-
-  const worstCase = priceWorstCase(context, prompt);
-  const { perIncident, perDay } = settings.budget;
-  if (worstCase.unpricedTokens > 0 && !isFree(context) && Math.min(perIncident.usd, perDay.usd) === 0)
-    return {
-      outcome: fail(
-        'budget_exceeded',
-        `the LLM budget of $0 allows only free models, and ${model} has no price`,
-        'Raise the budget, or add the model to prices in the llm setting.',
-      ),
-    };
+  const problem = checkPrompt(context, prompt, at);
+  if (problem !== undefined) return { outcome: problem };
+  if (repeatsRefusal({ ...prompt, model }, await loadRefusals(store, at))) {
+    const outcome = fail('refused', `${model} has already declined this conversation for its content`, refusalHint);
+    return { outcome, completion: { ...outcome, mayBeBilled: false, isInvalid: true } };
+  }
+  const reasoningTokens = await selectReasoningTokens(store, context, prompt, at);
+  const worstCase = priceWorstCase(context, prompt, reasoningTokens);
   const options = { model, temperature, maxTokens };
-  const draft = {
-    tenant,
-    incident,
-    task,
-    tier,
-    at,
-    ...options,
-    ...recorded,
-    ...worstCase,
-    retries: 0,
-    estimated: true,
-  };
-  const reserved = await saveCall(store, { ...draft, status: 'pending' }, settings.budget);
+  const draft = { tenant, incident, task, tier, at, ...options, ...toRecordedPrompt(prompt), ...worstCase };
+  const reserved = await saveCall(store, { ...draft, retries: 0, estimated: true, status: 'pending' }, settings.budget);
   if (!reserved.ok) return { outcome: reserved };
 
   let pending = reserved.call;
@@ -350,8 +360,9 @@ export async function makeCall<T>(
     ...prompt,
     ...options,
     effort,
+    reasoningTokens,
     timeoutSeconds,
-    deadlineSeconds,
+    deadlineSeconds: secondsBetween(at, context.deadline),
     retry: settings.retry,
     beforeRetry,
   });
@@ -370,10 +381,13 @@ export async function makeCall<T>(
     }),
     ...(outcome.ok ? { status: 'succeeded' } : { status: 'failed', failure: outcome.failure }),
   };
+  const status = completion.ok ? 'ok' : completion.failure.reason;
+  if (status === 'refused') await saveRefusal(store, toRefusal({ ...prompt, model }, at));
   const settle = async () => {
     try {
       await saveCall(store, call);
-      await saveHealth(store, completion.ok ? 'ok' : completion.failure.reason);
+      // A provider that refuses a prompt is working.
+      await saveHealth(store, status === 'refused' ? 'ok' : status);
     } catch (error) {
       // The reply is paid for, so it is used. The record stays pending and keeps its reservation.
       if (!(error instanceof MendgateError)) throw error;
@@ -384,10 +398,8 @@ export async function makeCall<T>(
   return { outcome, call, completion };
 }
 
-function getKnownUsage(completion: Completion | FailedCompletion): Completion['usage'] {
-  if (completion.ok) return completion.usage;
-  return completion.mayBeBilled ? undefined : noCharge;
-}
+const getKnownUsage = (completion: Completion | FailedCompletion): Completion['usage'] =>
+  completion.usage ?? (completion.ok || completion.mayBeBilled ? undefined : noCharge);
 
 /** Returns the failure for a reply that cannot be used. */
 export function rejectReply({ request }: CallContext, { truncated }: Completion, problem: string): Outcome<never> {

@@ -63,7 +63,9 @@ export async function tryModels<Result extends Sent>(
       continue;
     }
     // If all models fail, their order stays. Only one that hangs moves back, so that it cannot use up the time again.
-    const demoted = failures.filter(({ result }) => (completion?.ok ? !isTooLong(result) : isTimeout(result)));
+    const demoted = failures.filter(({ result }) =>
+      completion?.ok ? !isTooLong(result) && !isRefusal(result) : isTimeout(result),
+    );
     const until = addSeconds(clock.now(), demotionSeconds);
     const added = demoted.map(({ model }) => ({ model, until }));
     const restored = completion?.ok && demotions.some((demotion) => demotion.model === model) ? model : undefined;
@@ -76,6 +78,8 @@ export async function tryModels<Result extends Sent>(
 
 /** Whether the prompt has exceeded a model's context. That says nothing about its availability. */
 export const isTooLong = ({ completion }: Sent): boolean => completion?.ok === false && completion.isTooLong === true;
+/** A refusal is about one prompt, so the model stays first for all others. */
+const isRefusal = ({ completion }: Sent) => completion?.ok === false && completion.failure.reason === 'refused';
 const isTimeout = ({ completion }: Sent) => completion?.ok === false && completion.failure.reason === 'timeout';
 
 /** Models that have failed come last, the latest failure at the very end. */

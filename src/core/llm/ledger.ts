@@ -1,7 +1,15 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { LlmSettings } from '../../contracts/config/llm.ts';
-import type { Demotion, LlmCall, LlmCharge, LlmCounter, LlmFailure, LlmHealth } from '../../contracts/llm/call.ts';
+import type {
+  Demotion,
+  LlmCall,
+  LlmCharge,
+  LlmCounter,
+  LlmFailure,
+  LlmHealth,
+  Refusal,
+} from '../../contracts/llm/call.ts';
 import { isRecording } from '../../contracts/llm/recording.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -15,6 +23,7 @@ type SaveResult = { ok: true; call: LlmCall } | { ok: false; failure: LlmFailure
 
 /** All calls of a tenant update the same daily counter, so conflicts are common during an alert storm. */
 const maxAttempts = 100;
+const maxRefusals = 100;
 
 /**
  * Saves a call record and applies the change in its charge to the usage counters, in one transaction. The counters
@@ -99,16 +108,30 @@ export async function loadDemotions(store: Store, now: Instant): Promise<Demotio
   return (stored?.value.demotions ?? []).filter(({ until }) => until > now);
 }
 
-/** Adds models to that list, and removes one that has answered. A lost update only costs one more failed request. */
-export async function saveDemotions(store: Store, added: readonly Demotion[], restored?: string): Promise<void> {
+/** Adds models to that list, and removes one that has answered. */
+export function saveDemotions(store: Store, added: readonly Demotion[], restored?: string): Promise<void> {
   const replaced = [restored, ...added.map(({ model }) => model)];
+  return updateHealth(store, ({ demotions = [] }) => ({
+    demotions: [...demotions.filter(({ model }) => !replaced.includes(model)), ...added],
+  }));
+}
+
+/** Lists the prompts that models have refused lately. */
+export async function loadRefusals(store: Store, now: Instant): Promise<Refusal[]> {
+  const stored = await loadItem(store, schemas.llmHealth, keys.llmHealth());
+  return (stored?.value.refusals ?? []).filter(({ until }) => until > now);
+}
+
+/** Adds a prompt to that list, which keeps only the latest ones. */
+export const saveRefusal = (store: Store, refusal: Refusal): Promise<void> =>
+  updateHealth(store, ({ refusals = [] }) => ({ refusals: [...refusals, refusal].slice(-maxRefusals) }));
+
+/** A lost update only costs one more failed request. */
+async function updateHealth(store: Store, change: (health: LlmHealth) => Partial<LlmHealth>): Promise<void> {
   try {
     const stored = await loadItem(store, schemas.llmHealth, keys.llmHealth());
-    const { status = 'ok', demotions = [] } = stored?.value ?? {};
-    const kept = demotions.filter(({ model }) => !replaced.includes(model));
-    await store.write([
-      upsertItem(schemas.llmHealth, keys.llmHealth(), stored, { status, demotions: [...kept, ...added] }),
-    ]);
+    const health = stored?.value ?? { status: 'ok' };
+    await store.write([upsertItem(schemas.llmHealth, keys.llmHealth(), stored, { ...health, ...change(health) })]);
   } catch (error) {
     if (!(error instanceof MendgateError)) throw error;
   }

@@ -193,9 +193,9 @@ test.each(['openai', 'anthropic'] as const)(
 
 describe.each(['anthropic', 'bedrock'] as const)('Claude on %s', (provider) => {
   test.each([
-    ['global.anthropic.claude-sonnet-5-5', 'effort temperature'],
-    ['claude-haiku-5-5', 'effort temperature'],
-    ['claude-opus-10', 'effort temperature'],
+    ['global.anthropic.claude-sonnet-5-5', 'effort'],
+    ['claude-haiku-5-5', 'effort'],
+    ['claude-opus-10', 'effort'],
     ['global.anthropic.claude-sonnet-4-6', 'effort thinking'],
     ['us.anthropic.claude-opus-4-6-v1', 'effort thinking'],
     ['eu.anthropic.claude-haiku-4-5-20251001-v1:0', 'temperature'],
@@ -298,7 +298,7 @@ test.each([
   expect(createLlm(readLlmConfig({ LLM_PROVIDER, LLM_BASE_URL, LLM_MODEL: 'm' })).isSelfHosted).toBe(expected);
 });
 
-test('OpenAI reasoning models receive max_completion_tokens', async () => {
+test('a server that rejects max_tokens receives max_completion_tokens', async () => {
   const message = "Unsupported parameter: 'max_tokens'. Use 'max_completion_tokens' instead.";
   const { complete, requests } = await setUp('openai', ({ body }) =>
     'max_tokens' in body ? { status: 400, message } : answer,
@@ -313,6 +313,169 @@ test('OpenAI gets a strict schema, and the same schema as a hint if it rejects t
   expect(await complete()).toEqual(answered);
   expect(readBody(0)).toContain('"strict":true');
   expect(readBody(1)).toBe(readBody(0).replace('"strict":true,', ''));
+});
+
+test('a schema with an optional field is sent as a hint at once', async () => {
+  const { complete, readBody, violations } = await setUp('openai', [answer]);
+  const schema = toJsonSchema(z.object({ items: z.array(z.object({ a: z.int().optional() })) }));
+  expect(await complete({ schema })).toEqual(answered);
+  expect([violations, readBody(0).includes('json_schema')]).toEqual([[], true]);
+});
+
+const tools = [
+  { name: 'logs', description: 'Reads logs.', schema: toJsonSchema(z.object({ of: z.int().optional() })) },
+];
+const withTools = { schema: undefined, tools, effort: 'low' } as const;
+const call = { calls: [{ tool: 'logs' }] };
+
+test.each([
+  ['openai', 'gpt-6.2-sol', { reasoning: { effort: 'low' }, max_output_tokens: 5000 }],
+  ['openai', 'o4-mini', { reasoning: { effort: 'low' }, max_output_tokens: 5000 }],
+  ['openai', 'openai/gpt-5.5', { reasoning_effort: 'low', max_completion_tokens: 5000 }],
+  ['openai', 'gpt-4.1', { temperature: 0.3, max_tokens: 1000 }],
+  ['openai', 'gemini-3.5-flash', { reasoning_effort: 'low', temperature: 0.3, max_tokens: 5000 }],
+  ['openai', 'mistral-medium-latest', { temperature: 0.3, max_tokens: 5000 }],
+  ['anthropic', 'claude-opus-4-7', { output_config: { effort: 'low' }, max_tokens: 5000 }],
+  ['bedrock', 'us.openai.gpt-5.6-sol', { additionalModelRequestFields: { reasoning: { effort: 'low' } } }],
+  ['bedrock', 'openai.gpt-oss-120b-1:0', { additionalModelRequestFields: { reasoning_effort: 'low' } }],
+  [
+    'bedrock',
+    'us.amazon.nova-2-lite-v1:0',
+    { additionalModelRequestFields: { reasoningConfig: { maxReasoningEffort: 'low' } } },
+  ],
+  ['bedrock', 'us.amazon.nova-pro-v1:0', { inferenceConfig: { temperature: 0.3, maxTokens: 1000 } }],
+] as const)('%s accepts the first request for %s, which has %j', async (provider, model, body) => {
+  const { complete, requests, violations } = await setUp(provider, [call]);
+  await complete({ ...withTools, model, maxTokens: 1000, reasoningTokens: 4000 });
+  expect(violations).toEqual([]);
+  expect(requests).toMatchObject([{ body }]);
+});
+
+test.each([
+  ['"qwen3-coder" does not support thinking', 'reasoning_effort', false],
+  ['Invalid max_tokens value, the valid range of max_tokens is [1, 8192]', ':9000', false],
+  ["This model's maximum context length is 32768 tokens. However, you requested 33000 tokens", ':9000', true],
+])('after "%s", a request lacks %s', async (message, part, isSentAgain) => {
+  const { complete, readBody } = await setUp('openai', [{ status: 400, message }, call]);
+  const ask = () => complete({ ...withTools, maxTokens: 1000, reasoningTokens: 8000 });
+  expect([(await ask()).ok, (await ask()).ok]).toEqual([true, true]);
+  expect([0, 1, 2].map((index) => readBody(index).includes(part))).toEqual([true, false, isSentAgain]);
+});
+
+describe("OpenAI's Responses API", () => {
+  const model = 'gpt-5.6-sol';
+  const listPaths = (requests: { path: string }[]) => requests.map(({ path }) => path.split('/').at(-1));
+
+  test('gets the conversation, an image and a strict schema, and is told to store nothing', async () => {
+    const { complete, requests, readBody } = await setUp('openai', [answer]);
+    expect(await complete({ model, image: new Uint8Array([1]) })).toEqual(answered);
+    const body = { store: false, text: { format: { type: 'json_schema', strict: true } } };
+    expect(requests).toMatchObject([{ system: request.system, messages: request.messages, body }]);
+    expect(readBody(0)).toContain('{"type":"input_image","image_url":"data:image/png;base64,AQ=="');
+  });
+
+  test('reports a reply that was cut off, and a response that has failed', async () => {
+    const error = { code: 'server_error', message: 'The model failed.' };
+    const failed = { raw: JSON.stringify({ status: 'failed', output: [], error }) };
+    const { complete } = await setUp('openai', [{ text: '', truncated: true }, failed]);
+    expect(await complete({ model })).toMatchObject({ ok: true, truncated: true });
+    expect(await complete({ model })).toMatchObject({ failure: { reason: 'unavailable' } });
+  });
+
+  test('is used from the first request that asks for it, if the name of a deployment hides its model', async () => {
+    const message = 'Function tools with reasoning_effort are not supported. Please use /v1/responses instead.';
+    const { complete, requests } = await setUp('openai', [{ status: 400, message }, call]);
+    for (const _ of [1, 2]) expect(await complete({ ...withTools, model: 'production' })).toMatchObject({ ok: true });
+    expect(listPaths(requests)).toEqual(['completions', 'responses', 'responses']);
+    expect(requests[1]?.body.reasoning).toEqual({ effort: 'low' });
+  });
+
+  test('is given up on a gateway that lacks it', async () => {
+    const { complete, requests } = await setUp('openai', [{ status: 404, message: 'Not Found' }, call]);
+    for (const _ of [1, 2]) expect(await complete({ ...withTools, model: 'gpt-5' })).toMatchObject({ ok: true });
+    expect(listPaths(requests)).toEqual(['responses', 'completions', 'completions']);
+  });
+});
+
+const chatReply = (message: object, finishReason = 'stop') => ({
+  raw: JSON.stringify({ choices: [{ message, finish_reason: finishReason }] }),
+});
+
+test('content that is a list of parts is read without its thinking, which is sent back', async () => {
+  const content = [
+    { type: 'thinking', thinking: [{ type: 'text', text: 'The log may say why.' }] },
+    { type: 'text', text: 'I will read ' },
+    { type: 'text', text: 'the log.' },
+  ];
+  const toolCalls = [{ id: 'Ab3dE6gH9', index: 0, function: { name: 'logs', arguments: '{}' } }];
+  const { complete, requests } = await setUp('openai', [chatReply({ content, tool_calls: toolCalls }, 'tool_calls')]);
+  const model = 'mistral-medium-latest';
+  const reply = await complete({ ...withTools, model });
+  expect(reply).toMatchObject({ text: 'I will read the log.', calls: [{ id: 'Ab3dE6gH9', name: 'logs' }] });
+  const results = [{ id: 'Ab3dE6gH9', text: 'No errors.' }];
+  const messages = [
+    ...request.messages,
+    { role: 'assistant', text: '', ...reply },
+    { role: 'user', text: '', results },
+  ] as const;
+  await complete({ ...withTools, model, messages });
+  expect(requests[1]?.body.messages).toContainEqual(expect.objectContaining({ role: 'assistant', content }));
+});
+
+test('Mistral accepts the calls of another model, and a message that follows their results', async () => {
+  const { complete, violations } = await setUp('openai', [call]);
+  const calls = [{ id: 'toolu_01', name: 'logs', input: '{}' }];
+  const messages: CompletionRequest['messages'] = [
+    ...request.messages,
+    { role: 'assistant', text: '', calls },
+    { role: 'user', text: 'The fix was rejected.', results: [{ id: 'toolu_01', text: 'No errors.' }] },
+  ];
+  expect(await complete({ ...withTools, model: 'mistral-medium-latest', messages })).toMatchObject({ ok: true });
+  expect(violations).toEqual([]);
+});
+
+test.each([
+  ['openai', 'm', chatReply({ content: 7 }), 'choices.0.message.content'],
+  [
+    'openai',
+    'gpt-6-sol',
+    { raw: '{"object":"response","output":[{"type":"message","content":7}]}' },
+    'output.0.content',
+  ],
+  ['anthropic', 'm', { raw: '{"content":[{"type":"text","text":7}]}' }, 'content.0.text'],
+  ['bedrock', 'm', { raw: '{"output":{}}' }, 'stopReason'],
+] as const)(
+  'an error about the shape of a reply from %s (%s) names the field',
+  async (provider, model, reply, field) => {
+    const { complete } = await setUp(provider, [reply]);
+    expect(await complete({ model })).toMatchObject({
+      failure: { message: expect.stringContaining(`API: ${field}:`) },
+    });
+  },
+);
+
+const filtered = { status: 'incomplete', incomplete_details: { reason: 'content_filter' }, output: [] };
+test.each<[LlmConfig['provider'], string, ScriptedReply, string, boolean]>([
+  ['anthropic', 'm', { refused: true }, 'cyber', false],
+  ['bedrock', 'm', { refused: true }, 'content_filtered', false],
+  ['bedrock', 'm', { raw: '{"stopReason":"guardrail_intervened"}' }, 'guardrail_intervened', true],
+  ['openai', 'm', { refused: true }, 'I cannot help', false],
+  ['openai', 'm', chatReply({ content: '{"a":1}' }, 'content_filter'), 'content_filter', true],
+  ['openai', 'm', { status: 400, code: 'content_filter', message: 'The prompt was filtered.' }, 'was filtered', false],
+  ['openai', 'gpt-6-sol', { refused: true }, 'I cannot help', false],
+  ['openai', 'gpt-6-sol', { raw: JSON.stringify(filtered) }, 'content_filter', true],
+  [
+    'openai',
+    'gpt-6-sol',
+    { status: 400, code: 'cyber_policy', message: 'This tool use was flagged.' },
+    'flagged',
+    false,
+  ],
+])('a refusal by %s (%s) is reported and not repeated: %j', async (provider, model, reply, reason, mayBeBilled) => {
+  const { complete, requests } = await setUp(provider, [reply]);
+  const failure = { reason: 'refused', message: expect.stringContaining(reason) };
+  expect(await complete({ model })).toMatchObject({ failure, mayBeBilled });
+  expect(requests).toHaveLength(1);
 });
 
 test('after a timeout, Bedrock gets a forced tool call instead of a schema to compile', async () => {
@@ -381,7 +544,6 @@ describe('the documented forms of a Bedrock Converse reply', () => {
     ['a tool call that was cut off', reply([{ toolUse }], 'max_tokens'), { text: '{}', truncated: true }],
     ['only reasoning', reply([reasoning], 'max_tokens'), { text: '', truncated: true }],
     ['a full context window', reply([text], 'model_context_window_exceeded'), { truncated: true }],
-    ['filtered content', reply([], 'content_filtered'), { text: '' }],
     ['no message', { output: {}, stopReason: 'malformed_model_output' }, { text: '' }],
     [
       'cached input',

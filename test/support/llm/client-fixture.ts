@@ -21,7 +21,8 @@ export const sampleRequest = {
 export function openClient(env: NodeJS.ProcessEnv, configure?: (config: DefaultConfig) => void) {
   const config = readLayerConfig(bundledConfigDir);
   config.prompts.drafting = 'Choose an action.';
-  config.llm.tasks.drafting.maxTokens = 2000;
+  // Without an effort, a request reserves no room for thinking.
+  Object.assign(config.llm.tasks.drafting, { maxTokens: 2000, effort: undefined });
   config.llm.retry.initialDelaySeconds = 0;
   for (const task of Object.values(config.llm.tasks))
     Object.assign(task ?? {}, { timeoutSeconds: 300, deadlineSeconds: 900 });

@@ -1,21 +1,25 @@
-// An HTTP server that speaks the OpenAI, Anthropic and Bedrock Converse protocols and answers from a script.
+// An HTTP server that speaks the protocols of OpenAI, Mistral, Anthropic and Bedrock Converse. It rejects a request that
+// the vendor would, and answers the others from a script.
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
+import { formatReply, type Reply, type Usage } from './vendor-replies.ts';
+import { type Api, type Body, findViolation, type Part } from './vendor-rules.ts';
 
-/** `input` includes the cached tokens. */
-type Usage = { input: number; output: number; cacheRead?: number; cacheWrite?: number };
 /** The name of a tool, and its input. */
 export type ScriptedCall = { tool: string; [field: string]: unknown };
 /** `calls` are native if the request has tools, and JSON otherwise. `reasoning` is sent as a signed block. */
 type Calls = { calls: readonly ScriptedCall[]; reason?: string; reasoning?: string };
-type Answer = ({ json: unknown } | { text: string } | Calls) & { truncated?: boolean; usage?: Usage | null };
+type Answer = ({ json: unknown } | { text: string } | Calls | { refused: true }) & {
+  truncated?: boolean;
+  usage?: Usage | null;
+};
 
 /** An answer (100 input and 20 output tokens by default), an HTTP error, an arbitrary body or a network fault. */
 export type ScriptedReply =
   | Answer
-  | { status: number; message?: string; headers?: Record<string, string> }
+  | { status: number; message?: string; code?: string; headers?: Record<string, string> }
   | { raw: string }
   | { fault: 'hang' | 'stall' | 'reset' };
 
@@ -36,16 +40,7 @@ export interface ScriptedRequest {
 export type Script =
   readonly ScriptedReply[] | ((request: ScriptedRequest, index: number) => ScriptedReply | Promise<ScriptedReply>);
 
-type Content = string | { text?: string; content?: Content; toolResult?: { content: Content } }[] | null | undefined;
-type Tool = { name?: string; function?: { name: string }; toolSpec?: { name: string } };
-type Body = {
-  model?: string;
-  system?: Content;
-  messages?: { role: string; content: Content }[];
-  tools?: Tool[];
-  toolConfig?: { tools: Tool[]; toolChoice?: object };
-};
-const toText = (content: Content): string =>
+const toText = (content: Part['content']): string =>
   typeof content === 'string'
     ? content
     : (content ?? [])
@@ -57,14 +52,38 @@ const listTools = ({ tools, toolConfig }: Body) =>
     (tool) => (tool.function ?? tool.toolSpec ?? tool).name ?? '',
   );
 
-/** Starts the server on a free port. `env` configures Mendgate to use it. */
+function selectApi(path: string, model: string): Api {
+  if (path.endsWith('/converse')) return 'bedrock';
+  if (path.endsWith('/messages')) return 'anthropic';
+  if (path.endsWith('/responses')) return 'responses';
+  return /^m(ag)?istral-/.test(model) ? 'mistral' : 'chat';
+}
+
+/** Gives the items of the Responses API the roles that they have in Chat Completions. */
+const toMessages = (items: Part[]): Part[] =>
+  items.flatMap((item, index) => {
+    if (item.type === 'function_call_output') return { role: 'tool', content: item.output ?? '' };
+    if (item.role === 'developer') return { ...item, role: 'system' };
+    if (item.type !== 'function_call') return item.role ? item : [];
+    const previous = items[index - 1];
+    return previous?.role === 'assistant' || previous?.type === 'function_call' ? [] : { role: 'assistant' };
+  });
+
+/**
+ * Starts the server on a free port. `env` configures Mendgate to use it. A request that breaks a vendor's rule does not
+ * reach the script, and is listed in `violations` instead of `requests`.
+ */
 export async function startScriptedServer(script: Script) {
   const requests: ScriptedRequest[] = [];
+  const violations: string[] = [];
   const server = createServer(async (incoming, response) => {
     const body = (await json(incoming).catch(() => undefined)) as Body | undefined;
     if (body === undefined) return void response.destroy();
     const path = incoming.url ?? '';
-    const messages = (body.messages ?? []).map(({ role, content }) => ({ role, text: toText(content) }));
+    const messages = (body.messages ?? toMessages(body.input ?? [])).map(({ role = '', content }) => ({
+      role,
+      text: toText(content),
+    }));
     const request = {
       path,
       headers: incoming.headers,
@@ -74,6 +93,11 @@ export async function startScriptedServer(script: Script) {
       messages: messages.filter(({ role }) => role !== 'system'),
       tools: listTools(body),
     };
+    const violation = findViolation(selectApi(path, request.model), request.model, body);
+    if (violation !== undefined) {
+      violations.push(violation);
+      return sendReply(response, request, { status: 400, message: violation });
+    }
     const index = requests.push(request) - 1;
     const reply = typeof script === 'function' ? await script(request, index) : (script[index] ?? script.at(-1));
     sendReply(response, request, reply ?? { status: 400, message: 'the script is empty' });
@@ -83,6 +107,7 @@ export async function startScriptedServer(script: Script) {
   return {
     url,
     requests,
+    violations,
     env: { LLM_BASE_URL: `${url}/v1`, LLM_MODEL: 'scripted' },
     async close(): Promise<void> {
       server.closeAllConnections();
@@ -97,82 +122,25 @@ function sendReply(response: ServerResponse, request: ScriptedRequest, reply: Sc
     if (reply.fault === 'reset') response.destroy();
     if (reply.fault === 'stall') response.write('{');
   } else if ('status' in reply) {
-    const { status, headers, message = 'scripted error' } = reply;
-    response.writeHead(status, headers).end(JSON.stringify({ message, error: { message } }));
-  } else response.end('raw' in reply ? reply.raw : JSON.stringify(formatAnswer(request, reply)));
+    const { status, headers, code, message = 'scripted error' } = reply;
+    response.writeHead(status, headers).end(JSON.stringify({ message, error: { message, code } }));
+  } else if ('raw' in reply) response.end(reply.raw);
+  else response.end(JSON.stringify(formatReply(selectApi(request.path, request.model), toReply(request, reply))));
 }
 
-function formatAnswer(request: ScriptedRequest, answer: Answer): object {
-  const { path, body, tools, messages } = request;
+function toReply({ body, tools, messages }: ScriptedRequest, answer: Answer): Reply {
   const { truncated, usage = { input: 100, output: 20 } } = answer;
-  if ('calls' in answer && tools.length === 0) {
-    const calls = answer.calls.map(({ tool, ...input }) => ({ tool, input }));
-    return formatAnswer(request, {
-      json: { reason: answer.reason ?? '', calls },
-      usage,
-      ...(truncated && { truncated }),
-    });
-  }
-  const text = 'calls' in answer ? (answer.reason ?? '') : 'json' in answer ? JSON.stringify(answer.json) : answer.text;
-  const isForced = 'json' in answer && body.toolConfig !== undefined && tools.length === 0;
-  const calls = ('calls' in answer ? answer.calls : []).map(({ tool: name, ...input }, index) => ({
-    id: `call_${messages.length}_${index}`,
-    name,
-    input,
-  }));
-  const thinking = 'calls' in answer ? answer.reasoning : undefined;
-  const signature = `signature of ${thinking}`;
-  const stopReason = truncated ? 'max_tokens' : calls.length > 0 ? 'tool_use' : 'end_turn';
-  const uncached = usage && usage.input - (usage.cacheRead ?? 0) - (usage.cacheWrite ?? 0);
-  if (path.endsWith('/converse')) {
-    const content = [
-      ...(thinking ? [{ reasoningContent: { reasoningText: { text: thinking, signature } } }] : []),
-      isForced ? { toolUse: { name: 'reply', input: answer.json } } : { text },
-      ...calls.map(({ id, ...call }) => ({ toolUse: { toolUseId: id, ...call } })),
-    ];
-    return {
-      output: { message: { role: 'assistant', content } },
-      stopReason,
-      usage: usage && {
-        inputTokens: uncached,
-        outputTokens: usage.output,
-        cacheReadInputTokens: usage.cacheRead,
-        cacheWriteInputTokens: usage.cacheWrite,
-      },
-    };
-  }
-  if (path.endsWith('/messages'))
-    return {
-      content: [
-        ...(thinking ? [{ type: 'thinking', thinking, signature }] : []),
-        { type: 'text', text },
-        ...calls.map((call) => ({ type: 'tool_use', ...call })),
-      ],
-      stop_reason: stopReason,
-      usage: usage && {
-        input_tokens: uncached,
-        output_tokens: usage.output,
-        cache_read_input_tokens: usage.cacheRead,
-        cache_creation_input_tokens: usage.cacheWrite,
-      },
-    };
-  const toolCalls = calls.map(({ id, name, input }) => ({
-    id,
-    type: 'function',
-    function: { name, arguments: JSON.stringify(input) },
-  }));
-  const message = {
-    role: 'assistant',
-    content: text,
-    reasoning_content: thinking,
-    ...(calls.length > 0 && { tool_calls: toolCalls }),
-  };
-  return {
-    choices: [{ message, finish_reason: truncated ? 'length' : calls.length > 0 ? 'tool_calls' : 'stop' }],
-    usage: usage && {
-      prompt_tokens: usage.input,
-      completion_tokens: usage.output,
-      prompt_tokens_details: { cached_tokens: usage.cacheRead, cache_write_tokens: usage.cacheWrite },
-    },
-  };
+  const stop = truncated ? 'truncated' : 'end';
+  const empty: Reply = { text: '', calls: [], thinking: undefined, stop, usage, position: messages.length };
+  if ('refused' in answer) return { ...empty, stop: 'refused' };
+  if ('text' in answer) return { ...empty, text: answer.text };
+  const toJsonReply = (json: unknown): Reply =>
+    body.toolConfig !== undefined && tools.length === 0
+      ? { ...empty, calls: [{ name: 'reply', input: json }] }
+      : { ...empty, text: JSON.stringify(json) };
+  if ('json' in answer) return toJsonReply(answer.json);
+  const { reason = '', reasoning: thinking } = answer;
+  const calls = answer.calls.map(({ tool, ...input }) => ({ tool, input }));
+  if (tools.length === 0) return toJsonReply({ reason, calls });
+  return { ...empty, text: reason, thinking, calls: calls.map(({ tool: name, input }) => ({ name, input })) };
 }

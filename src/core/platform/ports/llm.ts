@@ -37,6 +37,8 @@ export interface CompletionRequest {
   temperature?: number | undefined;
   effort?: LlmSettings['tasks'][LlmTask]['effort'];
   maxTokens: number;
+  /** Added to `maxTokens` for a model that may think first, because providers count both against one limit. */
+  reasoningTokens?: number | undefined;
   /** The time limit for one attempt. */
   timeoutSeconds: number;
   /** The time limit for all attempts and the delays between them. */
@@ -71,8 +73,10 @@ export interface TokenUsage {
 export interface FailedCompletion {
   ok: false;
   failure: LlmFailure;
-  /** Whether the provider may have processed the request anyway, as after a timeout. */
+  /** Whether the provider may charge an unknown amount for the request, as after a timeout. */
   mayBeBilled: boolean;
+  /** The tokens of a refusal, if the provider reports them. */
+  usage?: TokenUsage | undefined;
   /** How long the provider will refuse requests, if that is known. */
   retryAfterSeconds?: number;
   /** Set for a timeout, or if no connection could be made. */

@@ -134,11 +134,24 @@ describe('budget', () => {
     expect(await ask()).toMatchObject({ ok: true, calls: [{ costUsd: 0.003, unpricedTokens: 0 }] });
   });
 
-  test("sends the task's effort", async () => {
-    const server = await startScriptedServer([valid]);
-    onTestFinished(server.close);
-    await openClient({ ...server.env, LLM_PROVIDER: 'anthropic', LLM_MODEL: 'claude-sonnet-5-5' }).ask();
-    expect(server.requests).toMatchObject([{ body: { output_config: { effort: 'medium' } } }]);
+  test.each([
+    ['claude-sonnet-5-5', 1, 10_000],
+    ['claude-sonnet-5-5', 0.1, 6000],
+    ['claude-sonnet-5-5', 0.05, 2000],
+    ['claude-haiku-4-5', 1, 2000],
+    ['local', 1, 2000],
+  ])('%s with a budget of %s dollars may write %i tokens, including its thinking', async (model, usd, limit) => {
+    const { ask, config, requests } = await setUp([valid], model);
+    config.llm.tasks.drafting.effort = 'medium';
+    config.llm.budget.perIncident.usd = usd;
+    await ask();
+    expect(requests).toMatchObject([{ body: { max_tokens: limit } }]);
+  });
+
+  test('the room for thinking is reserved', async () => {
+    const { ask, config } = await setUp([{ ...valid, usage: null }]);
+    config.llm.tasks.drafting.effort = 'low';
+    expect((await ask()).calls).toMatchObject([{ estimated: true, outputTokens: 6000 }]);
   });
 
   test('counts every concurrent call exactly once', async () => {

@@ -60,7 +60,7 @@ describe("each of Bedrock's errors", () => {
   test.each(converseErrors)('$type of all models for two minutes is outwaited if it can pass', async (error) => {
     const { finish, config } = await setUp((_, seconds) => seconds < 120 && error);
     // Covers only a few requests that are charged in full.
-    config.llm.budget.perIncident.usd = 0.6;
+    config.llm.budget.perIncident.usd = 1;
     expect((await finish()).status).toBe(lasting[error.type] ?? 'answered');
   });
 });
@@ -116,6 +116,44 @@ test('every process asks a model that has failed last, for five minutes', async 
     await ask();
   }
   expect(listModels()).toEqual([first, second, second, first]);
+});
+
+describe('a refusal', () => {
+  const refusal = { refused: true } as const;
+
+  test.each(providers)('on %s moves the conversation to the next model, at the reported cost', async (provider) => {
+    const { finish, listModels, readTotal } = await setUp(({ model }) => model === first && refusal, provider);
+    expect(await finish()).toMatchObject({ ...answered, model: second });
+    expect(listModels()).toEqual([first, second, second, second]);
+    expect(await readTotal()).toMatchObject({ inputTokens: 400, outputTokens: 80 });
+  });
+
+  test('is not repeated while the next model is down, or later in the conversation', async () => {
+    const { finish, listModels } = await setUp(({ model, messages }, seconds) =>
+      model === first ? refusal : seconds < 10 * messages.length && { status: 503 },
+    );
+    expect(await finish()).toMatchObject({ ...answered, model: second });
+    expect(listModels().lastIndexOf(first)).toBe(0);
+  });
+
+  test('leaves the model first for other prompts, and for the same one after an hour', async () => {
+    const { ask, advance, listModels } = await setUp((_, seconds) =>
+      listModels().length === 1 && seconds === 0 ? refusal : choice,
+    );
+    await ask();
+    await ask({ input: 'The disk is full.' });
+    await ask();
+    advance(3600);
+    await ask();
+    expect(listModels()).toEqual([first, second, first, second, first]);
+  });
+
+  test('by every model ends the investigation, and says why', async () => {
+    const { finish, listModels } = await setUp(() => refusal, 'anthropic');
+    const failure = expect.stringMatching(/declined the request for its content \(cyber\).* attack strings/);
+    expect(await finish()).toMatchObject({ status: 'failed', failure });
+    expect(listModels()).toEqual([first, second]);
+  });
 });
 
 describe('a prompt that is too long for one model', () => {
