@@ -1,4 +1,5 @@
 // An LLM's decision is its finding, and its opinions of the fixes of the rules.
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import {
   type Diagnosis,
   type Finding,
@@ -43,7 +44,8 @@ export function findOpinion(
     actions.filter((fix) => fix.id === id && toTargetKey(fix.target ?? object) === toTargetKey(target)),
   );
   const exact = same.filter((fix) => isJsonEqual(fix.params, params));
-  return (exact.length > 0 ? exact : same).find(({ opinion }) => opinion)?.opinion;
+  // A revert is identified by its values, so an opinion of another one does not apply to it.
+  return (exact.length > 0 || isRevertAction(id) ? exact : same).find(({ opinion }) => opinion)?.opinion;
 }
 
 /** Whether a diagnosis already has the answer of an LLM. */

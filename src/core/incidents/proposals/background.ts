@@ -29,6 +29,7 @@ export async function loadBackground(store: Store, incident: Incident): Promise<
     userFixes: await recallUserFixes(store, incident),
     knowledge: { ...(details.reasoning ?? emptyReasoning), solutions },
     hint: incident.correction?.likelyCause,
+    comments: incident.comments?.latest,
     plans: details,
   };
 }

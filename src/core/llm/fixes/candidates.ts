@@ -2,19 +2,26 @@
 
 import { isRevertAction } from '../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
-import type { Observation, ProposedStep } from '../../../contracts/llm/investigation.ts';
-import { type ActionCall, describeInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
+import type { ProposedStep } from '../../../contracts/llm/investigation.ts';
+import {
+  type ActionCall,
+  describeInput,
+  type Plan,
+  type SourcedCall,
+  type Target,
+} from '../../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
+import { hashWrites } from '../../planning/same-writes.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { isResourceInScope } from '../investigation/reads/scope.ts';
+import { joinLines } from '../investigation/render.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 
 /** A fix of the rules. */
@@ -29,7 +36,7 @@ export interface Candidate {
 }
 
 const maxCandidates = 10;
-const maxDiffLength = 1200;
+const maxDiffLength = 700;
 
 /** Only a revert is identified by its values. Others are calculated from current usage, so their position counts. */
 function getCandidateId(call: SourcedCall, target: Target, calls: readonly SourcedCall[]): string {
@@ -70,20 +77,58 @@ export function findCandidate(
   );
 }
 
-/** Shows each candidate with its ID, target and diff. */
-export function describeCandidates(subject: InvestigationSubject): Omit<Observation, 'id'>[] {
+/** A candidate as a model is shown it. */
+interface ShownCandidate extends Candidate {
+  /** No other candidate has it. */
+  title: string;
+  plan: Plan;
+  /** Why the rules advise against it. */
+  advice: string | undefined;
+  /** Its own ID, and those of the candidates that make the same writes. Planning takes them for one plan. */
+  ids: string[];
+}
+
+/** Lists the candidates that yield a plan, each change once. */
+export const listShownCandidates = memoizeByObject((subject: InvestigationSubject): ShownCandidate[] => {
   const context = { cluster: getClusterState(subject.clusterState), guardrails: subject.guardrails };
-  const texts = listCandidates(subject).flatMap(({ id, record: { analysis }, call, isProposed }) => {
-    const built = buildPlan({ ...context, analysis, action: call });
-    if ('refused' in built) return [];
-    const { title, diff, inputs } = built.plan;
-    const status = isProposed
-      ? `proposed for ${analysis.cause.id}`
-      : `not proposed, because ${built.advice ?? 'no evidence blames it'}`;
-    const change = inputs ? `An approver enters: ${inputs.map(describeInput).join('; ')}` : diff.trimEnd();
-    return `${id} (${status}) on ${formatResource(call.target)}: ${title}\n${truncateText(change, maxDiffLength)}`;
+  const built = listCandidates(subject).flatMap((candidate) => {
+    const result = buildPlan({ ...context, analysis: candidate.record.analysis, action: candidate.call });
+    return 'refused' in result ? [] : { ...candidate, plan: result.plan, advice: result.advice };
   });
-  return texts.length === 0 ? [] : [{ type: 'context', from: 'candidate plans', text: texts.join('\n\n') }];
+  const distinct = [...Map.groupBy(built, ({ id, plan }) => hashWrites(plan) ?? id).values()].flatMap((group) =>
+    group.slice(0, 1).map((first) => ({ ...first, ids: group.map(({ id }) => id) })),
+  );
+  return distinct.map((candidate) => {
+    const { title } = candidate.plan;
+    const position = distinct.filter(({ plan }) => plan.title === title).indexOf(candidate);
+    return { ...candidate, title: position === 0 ? title : `${title} (variant ${position + 1})` };
+  });
+});
+
+/** Lists the lines that show each candidate with its ID, target and changes. */
+export const describeCandidates = (subject: InvestigationSubject): string[] =>
+  listShownCandidates(subject).flatMap(({ id, title, record, call, plan, advice, isProposed }) => {
+    const status = isProposed
+      ? `proposed for ${record.analysis.cause.id}`
+      : `not proposed, because ${advice ?? 'no evidence blames it'}`;
+    const changes = plan.inputs
+      ? [`An approver enters: ${plan.inputs.map(describeInput).join('; ')}`]
+      : listChangedLines(plan.diff);
+    const maxLength = isProposed ? maxDiffLength : maxDiffLength / 2;
+    return [
+      `${id} (${status}) on ${formatResource(call.target)}: ${title}`,
+      ...(changes.length > 0 ? joinLines(changes, maxLength, maxLength / 2).split('\n') : []),
+    ];
+  });
+
+/** Shortens a unified diff to one line for each object, with only what is removed and added. */
+function listChangedLines(diff: string): string[] {
+  const files = diff.split(/^--- /m).filter((file) => file.trim() !== '');
+  return files.map((file) => {
+    const [header = '', ...lines] = file.trimEnd().split('\n');
+    const changed = lines.filter((line) => /^[+-]/.test(line) && !line.startsWith('+++ '));
+    return `  ${header.split('\t')[0]}: ${changed.map((line) => line[0] + line.slice(1).trim()).join(' | ')}`;
+  });
 }
 
 /** Returns the candidate that is the whole of a plan, if the rules propose it too. Any other plan is the model's own. */

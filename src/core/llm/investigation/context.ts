@@ -6,50 +6,33 @@ import {
   describeOnset,
   formatThreshold,
 } from '../../../contracts/alerts/query.ts';
-import type { Change } from '../../../contracts/changes/change.ts';
-import { formatCommitRange } from '../../../contracts/changes/commits.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
+import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
-import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
+import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import { type CitedLine, formatWithDiff } from '../../../contracts/diagnosis/evidence.ts';
-import { formatWithResource } from '../../../contracts/diagnosis/observation.ts';
+import { formatWithResource, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
+import type { Comments } from '../../../contracts/incidents/comments.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
-import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
 import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
-import { addsText } from '../../diagnosis/changes/added-text.ts';
-import { hasEffect } from '../../diagnosis/changes/field-weight.ts';
-import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
-import { getRecentTermination, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
-import { groupWarnings } from '../../evidence/cluster/pods/warnings.ts';
-import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
-import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { toTargetKey } from '../../evidence/format.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../evidence/metrics/series-end.ts';
-import { createClusterState } from '../../evidence/state/cluster-state.ts';
-import { parsePods } from '../../evidence/state/parse.ts';
-import type { ClusterState } from '../../evidence/types.ts';
 import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
+import { keepFirst } from '../../platform/common/keep-first.ts';
 import { maskJson, maskPersonalData, maskText } from '../../platform/common/masking.ts';
 import { describeCandidates } from '../fixes/candidates.ts';
+import { listIncidentActions } from '../fixes/tool.ts';
 import { describeOutputs, describePlans, type PlanHistory } from '../plan-history.ts';
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
-import { describeAddresses } from './reads/addresses.ts';
+import { fitSections, type Section, toSection, withShare } from './budget.ts';
 import { describeAwsEvidence } from './reads/aws/resources.ts';
-import { renderChanges, sortByTime } from './reads/changes.ts';
-import { describeDatabases } from './reads/databases.ts';
-import { describeFocus, type Focus, findFocus } from './reads/focus.ts';
-import {
-  createScopedReader,
-  limitRecord,
-  listFocusNamespaces,
-  type ToolContext,
-  type ToolResult,
-} from './reads/reader.ts';
+import { describeCluster } from './reads/cluster.ts';
+import type { ToolContext, ToolResult } from './reads/reader.ts';
 import { describeReadScope, isInReadScope, isResourceInScope, type ReadScope } from './reads/scope.ts';
-import { MetricType, renderSignals } from './reads/signals.ts';
+import { listSignals, MetricType } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
-import { joinLines, renderEvents, renderPods, renderReplicas } from './render.ts';
+import { formatLabels } from './render.ts';
 import { describeUserFixes } from './user-fixes.ts';
 
 /** What an incident adds to the cluster evidence. The CLI has only the alerts. */
@@ -58,105 +41,111 @@ export interface Background {
   alertQueries?: readonly AlertQuery[];
   /** What a user thinks is the cause. */
   hint?: string | undefined;
+  /** Oldest first. */
+  comments?: Comments['latest'] | undefined;
   userFixes?: readonly RecalledFix[];
   plans?: PlanHistory;
-  knowledge?: Pick<Reasoning, 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
+  knowledge?: Pick<Reasoning, 'page' | 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
 }
 
-/** The size limit of the overview in characters, about 8,000 tokens. The tools return more. */
-const maxOverviewLength = 24_000;
-const passageLength = 1000;
+/** The room for evidence in characters. With the instructions and tools, a first request has at most 7,000 tokens. */
+export const maxEvidenceLength = 10_500;
 const outputLength = 6000;
+const maxAlertQueries = 2;
 
 /**
- * Collects what an engineer would look at first, so that most incidents need few further reads. The symptoms come first.
- * The logs and spec of the alerting workload are always included. Other objects and logs follow in order of relevance, as far as they fit.
+ * Collects what an engineer would look at first, so that most incidents need no further read. The sections are in order of
+ * relevance, and the later ones are left out if there is no room. What became of earlier plans is always included.
  */
 export async function collectInitialObservations(context: ToolContext, background: Background): Promise<ToolResult[]> {
   const { subject, sendLogs } = context;
-  const { scope, clusterState, diagnosis } = subject;
-  const record = limitRecord(context);
-  const opening = [
-    describeScope(context),
+  const { scope, clusterState } = subject;
+  const rules = describeDiagnosis(sendLogs ? subject.diagnosis : omitLogQuotes(subject.diagnosis), scope);
+  const team = describeTeam(background);
+  const knowledge = describeKnowledge(background, sendLogs);
+  const symptoms = joinTexts(rules.main);
+  const [cluster, servers] = await Promise.all([
+    hasCluster(clusterState)
+      ? describeCluster(context, background, { symptoms, notes: joinTexts([...team, ...knowledge.best]) })
+      : undefined,
+    describeMcpServers(context),
+  ]);
+  const queries = (background.alertQueries ?? []).slice(0, maxAlertQueries);
+  const sections = [
+    describeScope(context, background),
     ...describeAlerts(background),
-    ...toOverview('context', "a user's hint", background.hint ? [background.hint] : [], 600),
-    ...describeHistory(background, sendLogs),
-    ...(background.alertQueries ?? []).flatMap((query) => describeAlertQuery(query, clusterState.at)),
-    ...(await describeMcpServers(context)),
+    ...team,
+    ...rules.main,
+    ...toSection('context', 'candidate plans', describeCandidates(subject), { share: 1100, maxLength: 3000 }),
+    ...(cluster?.activity ?? []),
+    ...toSection('notice', 'further actions', listIncidentActions(subject, symptoms), { share: 700, width: 1200 }),
+    ...queries.flatMap((query) => describeAlertQuery(query, clusterState.at)),
+    ...knowledge.best,
+    ...withShare(describeAwsEvidence(context), cluster ? 1500 : 7000),
+    ...withShare(servers, 1000),
+    ...(cluster?.essential ?? []),
+    ...rules.gaps,
+    ...withShare(describeUserFixes(background.userFixes ?? [], sendLogs), 700),
+    ...(cluster?.further ?? []),
+    ...knowledge.further,
+    ...(cluster?.remote ?? []),
   ];
-  const findings = [
-    ...describeDiagnosis(sendLogs ? diagnosis : omitLogQuotes(diagnosis), scope),
-    ...describeCandidates(subject),
-  ];
-  const knowledge = [
-    ...describeUserFixes(background.userFixes ?? [], sendLogs),
-    ...describeKnowledge(background, sendLogs),
-  ];
-  const inAws = describeAwsEvidence(context);
-  if (!hasCluster(clusterState)) return [...opening, ...findings, ...inAws, ...knowledge].map(mask);
-
-  const cluster = createClusterState(record);
-  const [onset = cluster.at] = (background.alerts ?? []).flatMap(({ startedAt }) => startedAt ?? []).sort();
-  const focus = findFocus(cluster, subject, onset);
-  const reader = createScopedReader(context);
-  const results = [
-    ...opening,
-    ...describeSignals(record),
-    ...describeAddresses(
-      context,
-      cluster,
-      focus.workloads.map(({ object }) => object),
-    ),
-    ...findings,
-    ...inAws,
-    ...(await describeDatabases(reader, cluster)),
-    ...describeCluster(cluster, listFocusNamespaces(subject), focus),
-    ...describeCommits(record, scope),
-  ];
-  const { required, ranked } = await describeFocus(reader, cluster, focus);
-  results.push(...required);
-  const measure = ({ from, text }: ToolResult) => from.length + text.length;
-  let room = [...results, ...knowledge].reduce((left, result) => left - measure(result), maxOverviewLength);
-  for (const result of ranked) {
-    if (measure(result) > room || results.some(({ from }) => from === result.from)) continue;
-    room -= measure(result);
-    results.push(result);
-  }
-  return [...results, ...knowledge].map(mask);
+  const distinct = keepFirst(sections, (section) => (section.type === 'cluster' ? section.from : section.text));
+  const fitted = fitSections(distinct.map(mask), maxEvidenceLength);
+  return [...fitted, ...describeHistory(background, sendLogs).map(mask)];
 }
 
-/** The diagnosis already tells users what could not be read for the overview. */
-const mask = ({ gap: _, ...result }: ToolResult): ToolResult => ({ ...result, text: maskPersonalData(result.text) });
+/** The diagnosis already tells users what could not be read for the first request. */
+function mask<Result extends ToolResult>({ ...result }: Result): Result {
+  delete result.gap;
+  return { ...result, text: maskPersonalData(result.text) };
+}
 
-const toOverview = (
-  type: ToolResult['type'],
-  from: string,
-  lines: readonly string[],
-  maxLength: number,
-  width?: number,
-): ToolResult[] => (lines.length === 0 ? [] : [{ type, from, text: joinLines(lines, maxLength, width) }]);
+const joinTexts = (sections: readonly Section[]): string => sections.map(({ text }) => text).join('\n');
 
-function describeScope({ subject: { scope, clusterState }, sendLogs, now }: ToolContext): ToolResult {
+/** Says what the tools can read, and which of them have nothing, so that no request is spent on finding that out. */
+function describeScope(context: ToolContext, { knowledge }: Background): Section {
+  const { subject, sendLogs, now, cluster, search } = context;
+  const { scope, clusterState } = subject;
+  const missing = MetricType.options.filter((type) => listSignals(clusterState, type).length === 0);
+  const inCluster = [
+    `Tools can read ${describeReadScope(scope)}.`,
+    missing.length > 0 && `The tool metrics has no data of type ${missing.join(', ')}.`,
+    cluster &&
+      !cluster.readHistory &&
+      !cluster.signals &&
+      'No history is recorded, so the tool changes has nothing more.',
+  ];
   const sentences = [
     `The evidence was collected at ${clusterState.at}.`,
     now && `Tools read the state at ${now}.`,
     scope.workload && `The incident is about ${scope.workload}.`,
     scope.namespace && `Its namespace is ${scope.namespace}.`,
-    hasCluster(clusterState) && `Tools can read ${describeReadScope(scope)}.`,
+    ...(hasCluster(clusterState) ? inCluster : []),
+    search ? knowledge?.citations.length === 0 && 'No document matches the alert.' : 'There is no knowledge base.',
     !sendLogs && logsWithheld,
   ];
-  return { type: 'notice', from: 'scope', text: sentences.filter(Boolean).join(' ') };
+  const text = sentences.filter(Boolean).join(' ');
+  return { type: 'notice', from: 'scope', text, share: text.length };
 }
 
-const describeAlerts = ({ alerts = [] }: Background): ToolResult[] =>
-  toOverview(
-    'context',
-    'alerts',
-    alerts.map(({ title, startedAt, description, labels }) =>
-      JSON.stringify(maskJson({ title, startedAt, description, labels })),
-    ),
-    1500,
-  );
+function describeAlerts({ alerts = [] }: Background): Section[] {
+  const lines = alerts.map((alert) => {
+    const { title, startedAt, description, labels } = alert;
+    const { alertname: _title, ...others } = maskJson(labels);
+    const parts = [`${title}${startedAt ? ` since ${startedAt}` : ''}`, formatLabels(others), description];
+    return sanitizeLine(maskText(parts.filter(Boolean).join('; ')));
+  });
+  return toSection('context', 'alerts', lines, { share: 600 });
+}
+
+function describeTeam({ hint, comments = [] }: Background): Section[] {
+  const lines = comments.toReversed().map(({ by, at, text }) => sanitizeLine(maskText(`${at} ${by}: ${text}`)));
+  return [
+    ...toSection('context', "a user's hint", hint ? [hint] : [], { share: 600 }),
+    ...toSection('context', "the team's comments, newest first", lines, { share: 1200, width: 1000 }),
+  ];
+}
 
 /** What a command printed is evidence as a log is, so a finding can rest on it. */
 function describeHistory({ plans }: Background, sendLogs: boolean): ToolResult[] {
@@ -167,42 +156,13 @@ function describeHistory({ plans }: Background, sendLogs: boolean): ToolResult[]
   ];
 }
 
-/** Anyone who can commit writes these lines, so they are only context. */
-const describeCommits = ({ commits = [] }: ClusterStateRecord, scope: ReadScope): ToolResult[] =>
-  commits
-    .filter(({ workload }) => isResourceInScope(scope, workload))
-    .flatMap((range) => {
-      const from = `commits of ${toTargetKey(range.workload)} in ${range.repository}`;
-      return toOverview('context', from, formatCommitRange(range), 1200);
-    })
-    .slice(0, 3);
-
-function describeSignals({ reads, at }: ClusterStateRecord): ToolResult[] {
-  const available = new Set<string>();
-  const abnormal = MetricType.options.flatMap((type) => {
-    const results = reads.flatMap(({ result }) => (result.is === type && result.items.length > 0 ? result : []));
-    for (const result of results)
-      available.add(result.is === 'metrics' ? [...new Set(result.items.map(({ name }) => name))].join(', ') : type);
-    const lines = new Set(results.flatMap((result) => renderSignals(result, at).abnormal));
-    const from = { metrics: 'abnormal metrics', calls: 'failing calls', checks: 'failed checks' }[type];
-    return toOverview('cluster', from, [...lines], type === 'metrics' ? 1500 : 800);
-  });
-  return [
-    ...abnormal,
-    ...toOverview('notice', 'available to the metrics tool', available.size > 0 ? [...available] : ['nothing'], 700),
-  ];
-}
-
 /** A first screen can quote any part of a line, so the lines of a diagnosis are not cut as others are. */
 const diagnosisWidth = 2200;
 /** A first screen has the evidence of the first findings, and only names the others. */
 const maxDetailedFindings = 3;
 
-/**
- * Gives the model the diagnosis from which every first screen is made. Only the walls between projects take something
- * away. The limits are far above what a screen has room for.
- */
-function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): ToolResult[] {
+/** Gives the model the diagnosis from which every first screen is made. Only the walls between projects take something away. */
+function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): { main: Section[]; gaps: Section[] } {
   const { findings, observations = [], evidenceGaps, starting = [], missingSignals = [], idle } = diagnosis;
   const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
@@ -223,130 +183,63 @@ function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): ToolResult[]
     ...described.slice(0, maxDetailedFindings).flat(),
   ];
   const further = described.slice(maxDetailedFindings);
+  // That an error preceded a crash or the failure is more than a finding says about it.
+  const isRepeated = (item: Observation) =>
+    !(item.type === 'log' && (item.isBeforeCrash || item.age === 'usual')) &&
+    lines.some((line) => line.includes(toQuote(item).message));
   const seen = [
     ...observations
       .filter((item) => isVisible(item) && isResourceInScope(scope, item.resource))
+      .filter((item) => !isRepeated(item))
       .map(formatWithResource),
     ...starting.flatMap(({ object, message }) =>
       isResourceInScope(scope, object) ? `Still starting: ${message}` : [],
     ),
   ];
-  // Users see the label of a result above a quote from it, so a hint for the model belongs in the text.
-  const ranked = seen.length > 0 ? ['What was seen, most important first:', ...seen] : [];
   const gaps = evidenceGaps
     .filter(isVisible)
     .flatMap((gap) => [`${gap.source}: ${gap.reason}`, ...renderEvidence(gap.observations ?? [])]);
-  return [
-    ...toOverview('cluster', 'rule-based diagnosis', lines, 10_000, diagnosisWidth),
-    ...toOverview(
-      'cluster',
-      'further findings of the rules',
-      further.flatMap((finding) => finding.slice(0, 2)),
-      2000,
-    ),
-    ...toOverview('cluster', 'the collected evidence', ranked, 10_000, diagnosisWidth),
-    ...toOverview('cluster', 'evidence gaps', [...missingSignals, ...gaps], 3000),
-  ];
+  const limits = { maxLength: 4000, width: diagnosisWidth };
+  const summaries = further.flatMap((finding) => finding.slice(0, 2));
+  return {
+    main: [
+      ...toSection('cluster', 'rule-based diagnosis', lines, { ...limits, share: 2000 }),
+      ...toSection('cluster', 'further findings of the rules', summaries, { share: 400 }),
+      ...toSection('cluster', 'the collected evidence', seen, { ...limits, share: 1400 }),
+    ],
+    gaps: toSection('cluster', 'evidence gaps', [...missingSignals, ...gaps], { share: 500, maxLength: 2000 }),
+  };
 }
 
-function describeCluster(
-  cluster: ClusterState,
-  namespaces: readonly (string | undefined)[],
-  focus: Focus,
-): ToolResult[] {
-  const list = (kind: Kind) =>
-    namespaces.flatMap((namespace) => {
-      const result = cluster.list(kind, namespace);
-      return result.is === 'found' ? result.objects : [];
-    });
-  const pods = parsePods(list('Pod')).valid;
-  const troubled = pods.filter(
-    (pod) =>
-      pod.status?.phase !== 'Succeeded' &&
-      (!isReady(pod) || listContainers(pod).some(({ status }) => getRecentTermination(status, cluster.at))),
-  );
-  const names = focus.workloads.map(({ object }) => object.metadata.name);
-  const isInFocus = ({ metadata: { name } }: KubeObject) => names.some((prefix) => name.startsWith(prefix));
-  /** Formats the objects in focus first, because a large cluster has unrelated failures. */
-  const render = (objects: readonly KubeObject[], format: (part: KubeObject[]) => string[]) => [
-    ...format(objects.filter(isInFocus)),
-    ...format(objects.filter((object) => !isInFocus(object))),
-  ];
-  const renderWarnings = (events: KubeObject[]) => renderEvents(events, namespaces[0]);
-  const healthy = pods.length > 0 ? [`${pods.length - troubled.length} of ${pods.length} pods are healthy`] : [];
-  const { current, earlier, old } = groupWarnings(cluster, list('Event'), troubled, isInFocus);
-  const omitted = old.length > 0 ? [`${old.length} about pods that are healthy or gone. Use the events tool.`] : [];
-  return [
-    ...toOverview('cluster', 'recent changes', describeChanges(cluster, namespaces, focus), 2000),
-    ...toOverview(
-      'cluster',
-      'running Jobs and recent starts',
-      focus.newcomers.map(({ description }) => description),
-      1000,
-    ),
-    ...toOverview('cluster', 'workload status', renderReplicas(longRunningKinds.flatMap(list)), 1200),
-    ...toOverview('cluster', 'pod status', [...healthy, ...render(troubled, renderPods)], 1200),
-    ...toOverview('cluster', 'warning events', render(current, renderWarnings), 1500),
-    ...toOverview('cluster', 'warnings about pods that are healthy or gone', render(earlier, renderWarnings), 700),
-    ...toOverview('notice', 'older warnings', omitted, 100),
-  ];
-}
-
-/** Lists the edits and deletions of the objects in focus first, and changes without an effect, such as a label, last. */
-function describeChanges(cluster: ClusterState, namespaces: readonly (string | undefined)[], focus: Focus): string[] {
-  const results = namespaces.map((namespace) => cluster.signals('changes', namespace));
-  const [incomplete] = results.flatMap((result) =>
-    result.is === 'absent' ? [] : ((result.is === 'found' ? result.incomplete : result.reason) ?? []),
-  );
-  const changes = sortByTime(results.flatMap((result) => (result.is === 'found' ? result.items : [])));
-  const keys = new Set([...focus.path.keys(), ...focus.configuration.map(toObjectKey)]);
-  const isNear = ({ object, type, diff = [] }: Change) =>
-    type !== 'created' && (keys.has(toTargetKey(object)) || (object.kind === 'Namespace' && diff.some(addsText)));
-  // Inferred changes include the creation of everything in a new cluster.
-  const shown = changes.filter(({ type, message, object }) => type || message !== 'created' || object.namespace);
-  const isEffective = ({ object, diff = [] }: Change) =>
-    diff.length === 0 ||
-    // An annotation in words can say why another change was made.
-    diff.some(addsText) ||
-    diff.some((field) => hasEffect(field, object.kind, listSelectedLabels(cluster, object.namespace)));
-  const {
-    near = [],
-    other = [],
-    inert = [],
-  } = Object.groupBy(shown, (change) => (isEffective(change) ? (isNear(change) ? 'near' : 'other') : 'inert'));
-  return renderChanges([...near, ...other, ...inert], incomplete);
-}
-
-function describeKnowledge({ knowledge }: Background, sendLogs: boolean): ToolResult[] {
-  if (knowledge === undefined) return [];
+/** The page that the alert links to, or else the best passage, is `best`. */
+function describeKnowledge({ knowledge }: Background, sendLogs: boolean): { best: Section[]; further: Section[] } {
+  const { page, similarFixes = [], planCitations = {}, citations = [], solutions = [] } = knowledge ?? {};
   const isAllowed = (citation: Citation) => sendLogs || !mayQuoteLogs(citation);
-  const fixes = knowledge.similarFixes.filter(isAllowed).slice(0, 2);
-  const passages = [...Object.values(knowledge.planCitations).flat(), ...knowledge.citations].filter(isAllowed);
-  const unique = new Map([...fixes, ...passages].map((citation) => [citation.chunk, citation]));
-  return [
-    ...[...unique.values()].slice(0, 4).map(
-      ({ document, text }, index): ToolResult => ({
-        type: 'context',
-        from: `${index < fixes.length ? 'similar past fix' : document.type}: ${document.title}`,
-        text: truncateText(maskText(text), passageLength),
-      }),
-    ),
-    ...toOverview(
-      'context',
-      'knowledge graph',
-      knowledge.solutions.map(
-        ({ cause, action, successes, uses }) => `${action} fixed ${cause} in ${successes} of ${uses} uses`,
-      ),
-      800,
-    ),
-  ];
+  const found = [...Object.values(planCitations).flat(), ...citations];
+  const passages = [...(page ? [page] : []), ...found.filter(({ document }) => document.id !== page?.document.id)];
+  const [first, ...others] = keepFirst(passages.filter(isAllowed), ({ chunk }) => chunk);
+  const describe = (citation: Citation, label: string, share: number) => {
+    const lines = maskText(citation.text).split(/\n+/);
+    return toSection('context', `${label}: ${citation.document.title}`, lines, { share, width: share });
+  };
+  const outcomes = solutions.map(
+    ({ cause, action, successes, uses }) => `${action} fixed ${cause} in ${successes} of ${uses} uses`,
+  );
+  const fixes = similarFixes.filter((fix) => isAllowed(fix) && fix.chunk !== first?.chunk).slice(0, 2);
+  return {
+    best: first ? describe(first, first.document.type, first === page ? 1800 : 1000) : [],
+    further: [
+      ...toSection('context', 'knowledge graph', outcomes, { share: 300 }),
+      ...fixes.flatMap((fix) => describe(fix, 'similar past fix', 600)),
+      ...others.slice(0, 2).flatMap((passage) => describe(passage, passage.document.type, 600)),
+    ],
+  };
 }
 
 const maxSamples = 12;
-const maxLength = 1600;
 
 /** Describes what an alert's own query returned. One that could not be run is among the evidence gaps. */
-function describeAlertQuery({ title, result, gap }: AlertQuery, now: Instant): ToolResult[] {
+function describeAlertQuery({ title, result, gap }: AlertQuery, now: Instant): Section[] {
   const [measure] = result?.rule.measures ?? [];
   if (result === undefined || measure === undefined) return [];
   const { source, series, violation, omitted } = result;
@@ -359,9 +252,7 @@ function describeAlertQuery({ title, result, gap }: AlertQuery, now: Instant): T
     omitted && `${omitted} more series are not shown.`,
   ].filter((line) => typeof line === 'string');
   // The sender of an alert can choose the query, so it is only context.
-  return [
-    { type: 'context', from: `query of the alert ${truncateText(title, 100)}`, text: joinLines(lines, maxLength) },
-  ];
+  return toSection('context', `query of the alert ${truncateText(title, 100)}`, lines, { share: 500 });
 }
 
 function renderSeries({ labels, values }: AlertSeries, now: Instant): string {

@@ -27,7 +27,7 @@ const maxJsonCalls = 4;
 
 // A saved prompt may describe an earlier reply format or other tools.
 const instructions = `Use the tools as they describe themselves, whatever is said about tools or a reply format above. \
-Every reply calls a tool. Explain reads in one short sentence, and add no text to \`${answerTool}\`. \
+Every reply calls a tool. A \`namespace\` defaults to the incident's, and a \`filter\` is literal text. Explain reads in one short sentence, and add no text to \`${answerTool}\`. \
 In the evidence, # starts what was observed, ## context, and ### a notice. Only a line with an ID can be cited.`;
 const lastRequest = `A limit has been reached. Call \`${answerTool}\` now, with what the evidence so far supports. Other tools will not run for this request.`;
 

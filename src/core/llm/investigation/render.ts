@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { formatFieldPath } from '../../../contracts/changes/change.ts';
+import { parseJson } from '../../../contracts/common/json.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
@@ -17,6 +18,7 @@ import { asRecord, parsePods } from '../../evidence/state/parse.ts';
 /** The size limit of an observation in characters, about 2,000 tokens. */
 export const maxObservationLength = 6000;
 const maxLineLength = 600;
+const maxFieldsLength = 320;
 const maxListLength = 40;
 const maxRevisions = 4;
 const contextLines = 3;
@@ -89,16 +91,48 @@ function takeLines(lines: readonly string[], maxLength: number, width = maxLineL
   return kept;
 }
 
+/** Returns a copy of a value without the fields that rarely explain a failure. */
+export const omitDefaults = <Value>(value: Value): Value =>
+  value === undefined ? value : (parseJson(toJson(value)) as Value);
+
+/** Formats a value in lines that are short enough to be quoted whole. Each starts with the path of what it shows. */
+export function listFields(path: string, value: unknown): string[] {
+  if (value === undefined) return [];
+  const fits = (part: unknown) => (JSON.stringify(part) ?? '').length <= maxFieldsLength;
+  const isWords = Array.isArray(value) && value.every((item) => typeof item === 'string' && !item.includes('\n'));
+  if (fits(value) || isWords || typeof value !== 'object') return formatEntry(path, value).split('\n');
+  if (Array.isArray(value))
+    return value.flatMap((item, index) => listFields(`${path}[${asRecord(item).name ?? index}]`, item));
+  const { short = [], long = [] } = Object.groupBy(Object.entries(asRecord(value)), ([, inner]) =>
+    fits(inner) ? 'short' : 'long',
+  );
+  const rows: [string, unknown][][] = [];
+  for (const field of short) {
+    const row = rows.at(-1);
+    if (row && fits(Object.fromEntries([...row, field]))) row.push(field);
+    else rows.push([field]);
+  }
+  return [
+    ...rows.map((row) => formatEntry(path, Object.fromEntries(row))),
+    ...long.flatMap(([name, inner]) => listFields(`${path}.${name}`, inner)),
+  ];
+}
+
 /** Formats an object. Each part has its own limit, so that a long one cannot displace the others. */
-export function renderObject({ metadata, status, ...rest }: KubeObject, maxLength = maxObservationLength): string {
-  const head = [
-    `metadata: ${truncateText(toJson(metadata), Math.min(800, maxLength / 5))}`,
-    ...(status === undefined ? [] : [`status: ${truncateText(toJson(status), maxLength / 3)}`]),
-  ].join('\n');
-  const room = maxLength - head.length;
+export function renderObject({ metadata, status, ...rest }: KubeObject): string {
+  const render = (fields: object, limit: number) =>
+    truncateText(
+      Object.entries(fields)
+        .flatMap((field) => listFields(...field))
+        .join('\n'),
+      limit,
+    );
+  const head = [render(omitDefaults({ metadata }), 800), render(omitDefaults({ status }), maxObservationLength / 3)]
+    .filter(Boolean)
+    .join('\n');
+  const room = maxObservationLength - head.length;
   // In a custom resource, a field with the name of an omitted one may be the one to change.
-  if (!isKnownKind(rest.kind)) return `${head}\n${truncateText(JSON.stringify(rest), room)}`;
-  if (rest.kind !== 'ConfigMap') return `${head}\n${truncateText(toJson(rest), room)}`;
+  if (rest.kind !== 'ConfigMap') return `${head}\n${render(isKnownKind(rest.kind) ? omitDefaults(rest) : rest, room)}`;
   const entries = Object.entries(asRecord(rest.data)).map(([key, value]) => formatEntry(`data.${key}`, value));
   return `${head}${rest.immutable ? '\nimmutable: true' : ''}\n${shareLength(entries, room)}`;
 }
@@ -279,19 +313,19 @@ export function renderMetric({ name, labels, unit = '', value, values = [] }: Me
 const availabilityLabels = { now: 'still serving', before: 'was available', unknown: 'health unknown' };
 
 /** Formats the recent revisions of a workload and how each differs from the current one. */
-export const renderRevisions = ({ current, earlier, template }: WorkloadView, maxLength = 3000): string =>
+export const renderRevisions = ({ current, earlier, template }: WorkloadView): string =>
   joinLines(
     [
       `current revision ${current?.number ?? 'unknown'}, created ${current?.createdAt ?? 'at an unknown time'}`,
       ...earlier.slice(0, maxRevisions).flatMap((revision) => [
         `revision ${revision.number}, ${availabilityLabels[revision.availability]}; changed since then:`,
         ...diffObjects(revision.template, template)
-          .filter(({ path }) => path.at(-1) !== 'pod-template-hash')
+          .filter(({ path }) => !['pod-template-hash', '$patch'].includes(String(path.at(-1))))
           .flatMap(({ path, before, after, context }) => {
             const name = `${context ? 'part of ' : ''}${formatFieldPath(path)}`;
             return [`  ${name} was ${toJson(before)}`, `  ${name} is ${toJson(after)}`];
           }),
       ]),
     ],
-    maxLength,
+    maxObservationLength / 2,
   );

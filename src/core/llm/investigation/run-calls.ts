@@ -60,7 +60,7 @@ export const toObservations = (results: readonly Result[], entries: readonly Con
 /** Describes the `answer` tool. */
 export const describeAnswer = ({ schema, written }: AnswerFormat<unknown>): Omit<AgentTool, 'run'> => ({
   name: answerTool,
-  description: 'Gives your answer. If a part is refused, you are told why, and send the whole answer again.',
+  description: 'Gives your answer. If it is refused, send a whole new one.',
   input: written?.schema ?? schema,
 });
 

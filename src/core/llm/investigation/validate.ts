@@ -15,7 +15,7 @@ import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { toCalls } from '../../planning/suggestions.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
+import { findRecommendedCandidate, listCandidates, listShownCandidates } from '../fixes/candidates.ts';
 import { type AcceptedFix, checkFix } from '../fixes/check-fix.ts';
 import { findObject, getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
 import { checkMessage, refusedCommand } from '../prose.ts';
@@ -100,7 +100,11 @@ export function validateFinding(
 /** To say that nothing needs doing is to oppose every fix of the rules. */
 function listObjections({ objections, needsNoAction, title }: ProposedFinding, subject: InvestigationSubject) {
   const implied = needsNoAction ? listCandidates(subject).map(({ id }) => ({ candidate: id, reason: title })) : [];
-  return new Map([...implied, ...objections].map(({ candidate, reason }) => [candidate, sanitizeReply(reason)]));
+  const stated = objections.flatMap(({ candidate, reason }) => {
+    const { ids = [candidate] } = listShownCandidates(subject).find(({ id }) => id === candidate) ?? {};
+    return ids.map((id) => ({ candidate: id, reason }));
+  });
+  return new Map([...implied, ...stated].map(({ candidate, reason }) => [candidate, sanitizeReply(reason)]));
 }
 
 /** Checks which plan a finding recommends. To recommend none, it must oppose every plan that the rules propose. */
@@ -117,7 +121,7 @@ function checkDecision(
     return { problems: ['The LLM says that nothing needs doing, but gives no advice on what would end the alert.'] };
   if (lastingFix && plan.length === 0) return reject('it names a lasting fix, but no stopgap that comes before it');
   if (plan.length === 0) {
-    const open = listCandidates(subject).filter(({ id, isProposed }) => isProposed && !isOpposed(id));
+    const open = listShownCandidates(subject).filter(({ id, isProposed }) => isProposed && !isOpposed(id));
     const ids = open.map(({ id }) => id).join(', ');
     return {
       problems: open.length > 0 ? [`The LLM neither recommends a plan nor objects to ${ids} of the rules.`] : [],

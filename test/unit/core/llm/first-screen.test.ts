@@ -59,6 +59,6 @@ test("the model is given what was seen of the cluster's DNS server, and nothing 
   const reads = await openReads({ cluster: await loadShopCluster({ objects: [...dns, warning], logs }), at });
   expect((await compare(reads)).missing).toEqual([]);
   const overview = JSON.stringify(await reads.getOverview());
-  expect(overview).toContain('kube-system/kube-dns-7d9f-p0 Failed (x1): Readiness probe failed: the resolver hangs');
+  expect(overview).toMatch(/kube-system\/kube-dns[^\\]*Readiness probe failed: the resolver hangs/);
   expect(overview).not.toContain('archive');
 });

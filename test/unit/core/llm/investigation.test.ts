@@ -77,9 +77,9 @@ test.each([
   expect(listPlans({ diagnosis: result })).toMatchObject([{ origin: 'rules', opinion: { verdict: 'missing' } }]);
 });
 
-test('the model sees the ID, target and diff of each candidate', () => {
-  expect(describeCandidates(subject)[0]?.text).toMatch(
-    new RegExp(`^${first.id} .* on Deployment shop/cart: [^]*\\n\\+ `),
+test('the model sees the ID, target and changes of each candidate', () => {
+  expect(describeCandidates(subject).join('\n')).toMatch(
+    new RegExp(`^${first.id} .* on Deployment shop/cart: .*\\n  deployment/shop/cart: -.* \\| \\+`),
   );
 });
 

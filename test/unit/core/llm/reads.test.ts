@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { Kind } from '../../../../src/contracts/kubernetes/core.ts';
+import { maxEvidenceLength } from '../../../../src/core/llm/investigation/context.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { collectedAt } from '../../../support/builders/objects.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
@@ -365,7 +366,7 @@ test('a change of a Secret that a source reports has no values', async () => {
 });
 
 describe('overview', () => {
-  test('starts with abnormal signals, counts healthy pods, and includes what is around the workload', async () => {
+  test('has only the abnormal signals, counts healthy pods, and includes what is around the workload', async () => {
     const toSeries = (workload: string, current: number) =>
       Object.entries({ baseline: 20, current }).map(([window, value]) => ({
         name: 'request_latency_p90_milliseconds',
@@ -382,7 +383,7 @@ describe('overview', () => {
       signals: { metrics: [...toSeries('billing', 21), ...toSeries('web', 900)], checks },
     });
     const overview = await getOverview();
-    expect(Object.entries(overview).slice(1, 3)).toEqual([
+    expect(Object.entries(overview).filter(([from]) => /^(abnormal|failed)/.test(from))).toEqual([
       ['abnormal metrics', expect.stringMatching(/^[^\n]*"web".*900 ms, 20 ms before$/)],
       ['failed checks', expect.stringMatching(/^[^\n]*"name":"false"[^\n]*$/)],
     ]);
@@ -394,7 +395,7 @@ describe('overview', () => {
       'deployment/shop/web': expect.stringContaining('http://api:80'),
       'configmap/shop/web': expect.stringContaining('proxy_pass'),
       'logs of pod/shop/web-*': expect.stringContaining('listening'),
-      'logs of pod/data/db-7d9f-p0 app': expect.stringContaining('listening'),
+      'logs without further errors': expect.stringContaining('logs of pod/data/db-7d9f-p0 app'),
     });
   });
 
@@ -450,9 +451,10 @@ describe('overview', () => {
       const rule = { origin: 'source' as const, measures: [{ query: text('up') }], labels: {}, windowSeconds: 60 };
       return { alert: `${index}`, title: text('Slow'), result: { source: 'metrics', rule, series: [] } };
     });
-    const overview = await (await open()).getOverview({ alertQueries });
+    const comments = Array.from({ length: 40 }, () => ({ by: 'ada', at, text: text('Look') }));
+    const overview = await (await open()).getOverview({ alertQueries, comments, hint: text('DNS') });
     expect(Object.keys(overview)).toEqual(expect.arrayContaining(['deployment/shop/web', 'logs of pod/shop/web-*']));
-    expect(overview).not.toHaveProperty(['configmap/shop/web']);
+    expect(Object.values(overview).join('').length).toBeLessThanOrEqual(maxEvidenceLength);
   });
 
   test('includes a workload on which something was observed, although no rule matches', async () => {
@@ -517,6 +519,6 @@ describe('overview', () => {
       Object.entries(await getOverview())
         .flat()
         .join('').length,
-    ).toBeLessThanOrEqual(24_000);
+    ).toBeLessThanOrEqual(maxEvidenceLength);
   });
 });

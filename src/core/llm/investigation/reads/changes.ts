@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type Change, describeFieldDiff, formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { isFromLastApplied } from '../../../diagnosis/collect/last-applied.ts';
@@ -27,15 +28,16 @@ export const findChange = (
 
 const ChangesInput = z.strictObject({
   namespace: anyNamespace,
-  id: Name.optional().describe('Shows this change with its complete values'),
+  id: Name.optional().describe('Shows one in full'),
   filter,
 });
 const maxListedFields = 4;
+const maxFieldsLength = 200;
 
 /** Creates the tool that reads the change history. */
 export const createChangesTool = (reader: ScopedReader): AgentTool<z.infer<typeof ChangesInput>> => ({
   name: 'changes',
-  description: 'Lists who created, changed or deleted what in the last day, newest first, with IDs and earlier values.',
+  description: 'Lists what was created, changed or deleted in the last day.',
   input: ChangesInput,
   async run({ namespace = reader.context.subject.scope.namespace, id, filter }) {
     const query = {
@@ -63,7 +65,7 @@ export const sortByTime = (changes: readonly Change[]): Change[] =>
   changes.toSorted((a, b) => compareStrings(b.at, a.at));
 
 /** Formats changes briefly. An incomplete list says so first, or it would be taken for proof that nothing else changed. */
-export const renderChanges = (changes: readonly Change[], incomplete: string | undefined): string[] => [
+const renderChanges = (changes: readonly Change[], incomplete?: string): string[] => [
   ...(incomplete === undefined ? [] : [`Changes may be missing: ${incomplete}`]),
   ...changes.flatMap((change) => {
     // A release that also updates its labels must still show its edits.
@@ -76,13 +78,50 @@ export const renderChanges = (changes: readonly Change[], incomplete: string | u
   }),
 ];
 
+/** More objects than this are created together only by an installation. */
+const maxCreatedTogether = 4;
+const togetherSeconds = 15;
+
+const isCreation = ({ type, message }: Change): boolean => (type ?? message) === 'created';
+
+/** Kubernetes creates these with every namespace. */
+const isAutomatic = ({ object: { kind, name } }: Change): boolean =>
+  kind === 'Namespace' || ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'].includes(`${kind}/${name}`);
+
+/** Tells the changes that may mean something on their own from the creations of many objects at once. */
+export function splitInstalled(changes: readonly Change[]): { single: Change[]; installed: Change[] } {
+  const creations = sortByTime(changes.filter((change) => isCreation(change) && !isAutomatic(change)));
+  const installed = [...Map.groupBy(creations, ({ object }) => object.namespace).values()].flatMap((group) =>
+    group.flatMap((change, index) => {
+      const batch = group.slice(index, index + maxCreatedTogether + 1);
+      const seconds = secondsBetween(batch.at(-1)?.at ?? change.at, change.at);
+      return batch.length > maxCreatedTogether && seconds <= togetherSeconds ? batch : [];
+    }),
+  );
+  const omitted = new Set(installed);
+  const single = changes.filter((change) => !omitted.has(change) && !(isCreation(change) && isAutomatic(change)));
+  return { single, installed: [...omitted] };
+}
+
+/** Formats changes in their order, followed by one line for the objects that were installed in each namespace. */
+export function renderTimeline(changes: readonly Change[]): string[] {
+  const { single, installed } = splitInstalled(changes);
+  const installations = [...Map.groupBy(installed, ({ object }) => object.namespace)].map(
+    ([namespace, group]) =>
+      `${group.length} objects were created in ${namespace ?? 'the cluster'} from ${group.at(-1)?.at} to ${group[0]?.at}`,
+  );
+  return [...renderChanges(single), ...installations];
+}
+
 function formatHeading(change: Change): string {
   const { at, object, type, by, message, fields, diff, revision, wasHealthy } = change;
   const details = [
-    diff?.length ? type : message,
-    !diff?.length && !fields?.every((field) => message.includes(field)) && fields?.join(', '),
+    diff?.length ? type : message || type,
+    !diff?.length &&
+      !fields?.every((field) => message.includes(field)) &&
+      truncateText(fields?.join(', ') ?? '', maxFieldsLength),
     by && `by ${by}`,
-    revision,
+    revision?.replace(/\b([\da-f]{12})[\da-f]{28}\b/, '$1'),
     wasHealthy !== undefined && (wasHealthy ? 'healthy before' : 'already unhealthy before'),
   ].filter(Boolean);
   return `${getChangeId(change)} ${at} ${formatObjectRef(object)}: ${details.join(', ')}`;

@@ -23,11 +23,23 @@ interface Repeat {
   count: number;
   pods: Set<string>;
   isProblem: boolean;
+  /** Whether it was logged together with a problem, as the statement of a database's error is. */
+  isDetail: boolean;
   /** Whether it is among the first records of a log, where applications print their settings. */
   isEarly: boolean;
 }
 
+/** Leaves out the records that a first request does not need. */
+export interface RecordSelection {
+  /** The errors that the model is already given. */
+  known: string;
+  /** Set to keep only the problems that were logged after this time. */
+  errorsSince?: Instant;
+}
+
 const maxLineLength = 500;
+/** A shorter record could be a part of any known error. */
+const minKnownLength = 20;
 const edgeRecords = 6;
 const mainFrames = 8;
 /** A stack frame of Java, Node.js, Python or Go. Python prints the source code below it. */
@@ -42,12 +54,17 @@ const omission = '\t...';
  * do not fit, each kind of record is shown once with its count. The most frequent problems and the end are kept first,
  * and no template is shown twice while another is missing.
  */
-export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: number): string {
+export function condenseLogs(
+  logs: readonly PodLog[],
+  at: Instant,
+  maxLength: number,
+  selection?: RecordSelection,
+): string {
   const all = logs.flatMap(({ lines }) => lines);
   const isShort = all.reduce((length, line) => length + line.length + 1, 0) <= maxLength / 2;
-  if (isShort && logs.length === 1) return all.join('\n');
+  if (isShort && logs.length === 1 && !selection?.errorsSince) return all.join('\n');
 
-  const repeats = groupRepeats(logs, at);
+  const repeats = selectRepeats(groupRepeats(logs, at), selection);
   const totals = new Map<Repeat, number>();
   const newest = [...Map.groupBy(repeats.toReversed(), ({ template }) => template).values()].map((group) => {
     // The end of a log stays its end.
@@ -63,7 +80,7 @@ export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: nu
   const dominant = problems.toSorted(byCount);
   const traces = dominant.filter(({ last }) => last.lines.length > 1);
 
-  const width = Math.min(maxLineLength, Math.max(200, Math.floor(maxLength / 2) - 60));
+  const width = Math.min(maxLineLength, Math.max(200, Math.floor(selection ? maxLength * 0.8 : maxLength / 2) - 60));
   /** The indexes of the lines that are shown. */
   const kept = new Map<Repeat, number[]>();
   const render = (repeat: Repeat, shown: readonly number[] = []) =>
@@ -73,7 +90,9 @@ export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: nu
     const before = kept.get(repeat);
     const shown = [...new Set([...(before ?? []), ...more])];
     const cost = render(repeat, shown).length - render(repeat, before).length;
-    if (cost > room) return false;
+    // What a first request saves on ordinary records goes to other evidence.
+    const reserved = selection && !repeat.isProblem && !repeat.isDetail ? maxLength / 2 : 0;
+    if (cost > room - reserved) return false;
     room -= cost;
     kept.set(repeat, shown);
     return true;
@@ -106,6 +125,19 @@ export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: nu
   return `${omitted > 0 ? `(${omitted} other distinct records omitted)\n` : ''}${text}`.trimEnd();
 }
 
+function selectRepeats(repeats: Repeat[], selection: RecordSelection | undefined): Repeat[] {
+  if (selection === undefined) return repeats;
+  const { known, errorsSince } = selection;
+  const shapes = known.split('\n').map(toShape).join('\n');
+  const isKnown = ({ isProblem, last: { lines } }: Repeat) => {
+    const shape = toShape(lines[0] ?? '');
+    return isProblem && lines.length === 1 && shape.length >= minKnownLength && shapes.includes(shape);
+  };
+  const isWanted = ({ isProblem, isDetail, last }: Repeat) =>
+    errorsSince === undefined || ((isProblem || isDetail) && (last.entry.at ?? errorsSince) >= errorsSince);
+  return repeats.filter((repeat) => isWanted(repeat) && !isKnown(repeat));
+}
+
 /** The markers with which Python underlines a part of a source line. */
 const underline = /^[\s^~]*$/;
 
@@ -113,6 +145,7 @@ const underline = /^[\s^~]*$/;
 function groupRepeats(logs: readonly PodLog[], at: Instant): Repeat[] {
   const repeats = new Map<string, Repeat>();
   const matchLine = createLineMatcher();
+  let problemAt: Instant | undefined;
   for (const { pod, lines, ages } of logs)
     for (const [index, whole] of splitLogRecords(lines, at, ages).entries()) {
       const record = { ...whole, lines: whole.lines.filter((line) => !underline.test(line)) };
@@ -127,8 +160,10 @@ function groupRepeats(logs: readonly PodLog[], at: Instant): Repeat[] {
         count: 0,
         pods: new Set<string>(),
         isProblem: status >= 400 || classifyEntry(entry, matchLogEntry(entry, matchLine)) !== undefined,
+        isDetail: entry.at !== undefined && entry.at === problemAt,
         isEarly: index < edgeRecords,
       };
+      if (repeat.isProblem) problemAt = entry.at;
       repeats.delete(key);
       // Another pod may have logged it earlier.
       const [since] = [repeat.since, entry.at].sort();

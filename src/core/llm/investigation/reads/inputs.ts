@@ -9,7 +9,7 @@ export const Name = z
   .max(253)
   .regex(/^[a-zA-Z0-9][a-zA-Z0-9.:_-]*$/);
 
-export const namespace = Name.optional().describe("Default: the incident's");
+export const namespace = Name.optional();
 
 /** Stands for every namespace in scope. */
 export const allNamespaces = '*';
@@ -19,9 +19,10 @@ export const anyNamespace = z
   .string()
   .refine((text) => text === allNamespaces || Name.safeParse(text).success, 'must be a namespace name or *')
   .optional()
-  .describe("Default: the incident's. * means all that can be read");
+  .describe('* for all');
 
-export const filter = z.string().max(200).optional().describe('Keeps what contains this text. Not a pattern');
+/** Keeps what contains this text. It is not a pattern. */
+export const filter = z.string().max(200).optional();
 
 /** Creates a test that ignores case. It is applied after redaction, so that a match cannot confirm a guessed secret. */
 export const createMatcher =
@@ -31,8 +32,8 @@ export const createMatcher =
 
 /** The parameters that select the records of a log. Literal texts cost little to search for, whoever chose them. */
 export const logPattern = {
-  filter: filter.describe('Keeps records with any of these texts, as in `error|timed out`. Not a regular expression'),
-  exclude: filter.describe('Drops records with any of these texts'),
+  filter: filter.describe('Such as error|timed out'),
+  exclude: filter,
 };
 export type LogPattern = z.infer<z.ZodObject<typeof logPattern>>;
 

@@ -12,7 +12,7 @@ const maxPassages = 4;
 /** Creates the tool that searches the knowledge base. */
 export const createKnowledgeTool = ({ search, sendLogs }: ToolContext): AgentTool<z.infer<typeof KnowledgeInput>> => ({
   name: 'knowledge',
-  description: "Searches the team's runbooks and past incidents. Use the distinctive part of an error message.",
+  description: "Searches the team's runbooks and past incidents.",
   input: KnowledgeInput,
   async run({ query }) {
     const result = await search?.(query);

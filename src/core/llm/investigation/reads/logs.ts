@@ -18,7 +18,7 @@ import type { LogQuery } from '../../../evidence/types.ts';
 import { logsWithheld } from '../../without-logs.ts';
 import { joinLines, maxObservationLength } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
-import { condenseLogs, type PodLog } from './condense.ts';
+import { condenseLogs, type PodLog, type RecordSelection } from './condense.ts';
 import { createLogMatcher, logPattern, Name, namespace, withOptions } from './inputs.ts';
 import { describeMatches, describeUnread } from './log-coverage.ts';
 import { findDefaultNamespace, type ScopedReader, type ToolResult, toFailure, toNotice } from './reader.ts';
@@ -30,14 +30,12 @@ const defaultMinutes = 60;
 const minRecords = 500;
 
 const LogsInput = z.strictObject({
-  name: Name.optional().describe(
-    'A workload, for all of its pods, or one pod. Omit to search all workloads for `filter`',
-  ),
+  name: Name.optional().describe('A workload or pod'),
   namespace,
-  container: Name.optional().describe('Default: all'),
-  previous: z.boolean().optional().describe('Only the instance before the last restart, or only the current one'),
+  container: Name.optional(),
+  previous: z.boolean().optional(),
   ...logPattern,
-  minutes: minutes.unwrap().optional().describe(`Default: ${defaultMinutes}, and at least ${minRecords} records`),
+  minutes: minutes.unwrap().optional(),
   endMinutesAgo,
 });
 type LogsInput = z.infer<typeof LogsInput>;
@@ -54,21 +52,26 @@ const minShare = 500;
 /** Creates the tool that reads and searches container logs. */
 export const createLogsTool = (reader: ScopedReader): AgentTool<LogsInput> => ({
   name: 'logs',
-  description:
-    'Reads or searches a time range of the logs of a workload, failing pods first, and says what was not read. A stack ' +
-    'trace is one record. Repeated records are shown once with a count. Without `name`, it finds the workloads that log `filter`.',
+  description: `Reads container logs, by default of ${defaultMinutes} minutes. Without \`name\`, finds the workloads that log \`filter\`.`,
   input: LogsInput,
   run: (input) => readLogs(reader, input),
 });
 
-/** Reads up to `bytes` of the logs of a workload or pod, or of a namespace, into about `maxLength` characters. */
+/** The text of a log of which a selection leaves nothing. */
+export const noOtherRecords = '(no other records)';
+
+/**
+ * Reads up to `bytes` of the logs of a workload or pod, or of a namespace, into about `maxLength` characters. With a
+ * `selection`, it says only what could not be read, and not what was.
+ */
 export async function readLogs(
   reader: ScopedReader,
   input: LogsInput,
   {
     maxLength = maxObservationLength,
     bytes = input.filter || input.minutes || input.endMinutesAgo ? maxBytes.search : maxBytes.read,
-  } = {},
+    selection,
+  }: { maxLength?: number; bytes?: number; selection?: RecordSelection } = {},
 ): Promise<ToolResult> {
   const { subject, sendLogs } = reader.context;
   const { name, filter, exclude, minutes, endMinutesAgo, namespace = findDefaultNamespace(subject) } = input;
@@ -91,13 +94,13 @@ export async function readLogs(
   const workloads = Map.groupBy(selectLogs(existing, input), toWorkload);
   // One log of each workload precedes a second of any, so that replicas do not use up the limit.
   const wanted = [...workloads.values()].flatMap((logs) => [...logs.entries()]).sort(([a], [b]) => a - b);
-  const maxOwn = filter ? maxLogs.search : Math.min(maxLogs.read, Math.ceil(maxLength / minShare));
+  const maxOwn = filter ? maxLogs.search : Math.min(maxLogs.read, Math.max(2, Math.ceil(maxLength / minShare)));
   const queries = wanted.slice(0, name ? maxOwn : maxLogs.namespace).map(([, query]) => query);
   const inventory = describeLogs(existing, pods.length, queries.length);
   const [first] = queries;
   if (first === undefined) return toNotice(source, `There is no such log. ${inventory}`);
 
-  const { logs, coverage } = await searchLogs(reader, queries, input, bytes);
+  const { logs, coverage, isComplete } = await searchLogs(reader, queries, input, bytes);
   if (logs.length === 0) return toNotice(source, `No log is available. ${inventory}\n${coverage}`);
   const matching = logs.filter(({ lines }) => lines.length > 0);
   const skipped = [...workloads.keys()].filter((workload) => !logs.some((log) => toWorkload(log) === workload));
@@ -112,12 +115,15 @@ export async function readLogs(
     ? Map.groupBy(logs, formatLog)
     : Map.groupBy(matching, (log) => `${toWorkload(log)}, ${formatLog(log)}`);
   const isSingle = name !== undefined && queries.length === 1;
+  const sections = renderSections(reader, groups, maxLength, selection);
   const suffix = name === undefined || pods[0]?.metadata.name === name ? '' : '-*';
   const from = isSingle ? formatQuery({ verb: 'logs', ...first }) : `${source}${suffix}`;
   return {
     type: 'cluster',
     from: withOptions(from + describePeriod(minutes, endMinutesAgo), { filter, exclude }),
-    text: [joinLines(summary), coverage, ...renderSections(reader, groups, maxLength)].join('\n'),
+    text: selection
+      ? [...sections, ...(isComplete ? [] : ['(a part was not read)'])].join('\n') || noOtherRecords
+      : [joinLines(summary), coverage, ...sections].join('\n'),
   };
 }
 
@@ -151,7 +157,8 @@ async function searchLogs(reader: ScopedReader, queries: readonly LogQuery[], in
   );
   const matches = createLogMatcher(input);
   const logs = selectDistinctLogs(scans).map((scan) => findMatches(scan, { input, range, matches }));
-  return { logs, coverage: describeCoverage(scans, logs, { input, range, now }) };
+  const isComplete = !scans.some((scan) => describeGap(scan, range, now));
+  return { logs, isComplete, coverage: describeCoverage(scans, logs, { input, range, now }) };
 }
 
 /** What was read of one log. */
@@ -251,14 +258,20 @@ function describeGap({ records, unread, failure }: LogScan & { failure?: string 
   return to > range.from ? describeUnread({ from, to: [to, range.to].sort()[0] ?? to }, now) : undefined;
 }
 
-function renderSections(reader: ScopedReader, groups: ReadonlyMap<string, PodLog[]>, maxLength: number): string[] {
+function renderSections(
+  reader: ScopedReader,
+  groups: ReadonlyMap<string, PodLog[]>,
+  maxLength: number,
+  selection?: RecordSelection,
+): string[] {
   const filled = [...groups].filter(([, logs]) => logs.some(({ lines }) => lines.length > 0));
   const shown = filled.slice(0, maxLogs.read);
   // The first group is that of the failing container, so it gets two shares.
   const share = maxLength / (shown.length + 1);
-  const sections = shown.map(([label, logs], index) => {
+  const sections = shown.flatMap(([label, logs], index) => {
     // The pod that is most likely to be failing goes last, so that its last lines end the result.
-    const text = condenseLogs(logs.toReversed(), getNow(reader), index === 0 ? 2 * share : share);
+    const text = condenseLogs(logs.toReversed(), getNow(reader), index === 0 ? 2 * share : share, selection);
+    if (selection && (text === '' || (shown.length === 1 && !label.includes('(previous)')))) return text || [];
     return `--- ${label} in ${logs.length === 1 ? logs[0]?.pod : `${logs.length} pods`}\n${text}`;
   });
   const omitted = filled.length - shown.length;

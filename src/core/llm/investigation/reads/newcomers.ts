@@ -19,7 +19,7 @@ export interface Newcomer {
 }
 
 /** Many alerts wait for 15 minutes. */
-const maxLeadSeconds = 30 * 60;
+export const maxLeadSeconds = 30 * 60;
 
 /** Lists the newcomers among some workloads: those that call the path first, and then the nearest to the onset. */
 export function listNewcomers(
@@ -46,7 +46,7 @@ export function listNewcomers(
       const onPath = new Set(called.filter((service) => path.has(toObjectKey(service))).map(formatObjectRef));
       const started = leads.length < pods.length ? `${leads.length} of ${pods.length} pods started` : 'started';
       const description = [
-        `${formatObjectRef(object)}: ${started} ${formatDuration(Math.abs(lead))} ${lead < 0 ? 'after' : 'before'} ${onset}`,
+        `${formatObjectRef(object)}: ${started} ${formatDuration(Math.abs(lead))} ${lead < 0 ? 'after' : 'before'} the alert`,
         `running pods: ${running}`,
         ...[...onPath].map((service) => `calls ${service}`),
       ].join(', ');

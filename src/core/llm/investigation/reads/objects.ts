@@ -28,20 +28,14 @@ import { allNamespaces, anyNamespace, createMatcher, filter, Name, withOptions }
 import { findDefaultNamespace, type ScopedReader, type ToolResult, toFailure, toGap, toNotice } from './reader.ts';
 import { describeSecretNames } from './secret-names.ts';
 
+const Address = z.union([z.ipv4(), z.ipv6()]);
 const ObjectsInput = z.strictObject({
-  kind: Name.describe('Such as Service or Certificate.cert-manager.io'),
+  kind: Name,
   namespace: anyNamespace,
-  name: Name.optional().describe('Omit to list'),
-  labels: z.string().max(300).optional().describe('Such as app=web,tier=db'),
-  ip: z
-    .union([z.ipv4(), z.ipv6()])
-    .optional()
-    .describe('Finds the pod with this address, by default in all namespaces'),
-  fields: z
-    .array(z.string().min(1).max(200))
-    .max(8)
-    .optional()
-    .describe('Returns only these, such as spec.template.spec.containers[app].env or data.nginx.conf'),
+  name: Name.optional(),
+  labels: z.string().max(300).optional().describe('Such as app=web'),
+  ip: z.string().pipe(Address).optional().describe('Finds a pod'),
+  fields: z.array(z.string().min(1).max(200)).max(8).optional().describe('Such as data.nginx.conf'),
   filter,
 });
 type ObjectsInput = z.infer<typeof ObjectsInput>;
@@ -49,10 +43,7 @@ type ObjectsInput = z.infer<typeof ObjectsInput>;
 /** Creates the tool that gets and lists objects. */
 export const createObjectsTool = (reader: ScopedReader): AgentTool<ObjectsInput> => ({
   name: 'objects',
-  description:
-    'Gets or lists Kubernetes objects of any kind, custom resources too. A workload includes what changed between its ' +
-    'revisions. Use `fields` or `filter` to see a part that was cut off. Secrets cannot be read: kind Secret lists the ' +
-    'names that objects and events refer to.',
+  description: 'Gets or lists Kubernetes objects of any kind. Of Secrets, it has only the names.',
   input: ObjectsInput,
   run: (input) => readObjects(reader, input),
 });
@@ -62,7 +53,7 @@ const EventsInput = z.strictObject({ namespace: anyNamespace, filter });
 /** Creates the tool that lists events. */
 export const createEventsTool = (reader: ScopedReader): AgentTool<z.infer<typeof EventsInput>> => ({
   name: 'events',
-  description: 'Lists Kubernetes events: warnings first, then newest first.',
+  description: 'Lists Kubernetes events.',
   input: EventsInput,
   run: (input) => readObjects(reader, { ...input, kind: 'Event' }),
 });

@@ -79,6 +79,8 @@ interface ObjectList {
   namespace?: string | undefined;
   /** Set if the kind has no namespaces. */
   isClusterScoped?: boolean;
+  /** Set if only names, times and states are shown. The list is then smaller, and needs no knowledge of secrets. */
+  isBrief?: boolean;
 }
 
 /** About a thousand pods. */
@@ -155,6 +157,7 @@ export function createScopedReader(context: ToolContext): ScopedReader {
     if (list.namespace !== undefined || list.isClusterScoped) return searchList(list, selector);
     const namespaces = scope.connectedNamespaces;
     if (namespaces === undefined) {
+      if (list.isBrief) return searchList(list, selector, minListBytes);
       if (list.kind !== 'Pod') await learnSecrets();
       return searchList(list, selector);
     }
@@ -328,4 +331,4 @@ export const toGap = (from: string, reason: string): ToolResult => ({
 
 /** Explains a result that has no data. */
 export const toFailure = (from: string, result: QueryResult): ToolResult =>
-  result.is === 'unknown' ? toGap(from, result.reason) : toNotice(from, 'Not available.');
+  result.is === 'unknown' ? toGap(from, result.reason) : toNotice(from, 'No source is connected for this.');

@@ -1,6 +1,10 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { formatQuery, type QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
+import {
+  type ClusterStateRecord,
+  formatQuery,
+  type QueryResult,
+} from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ExternalCheck, MetricSeries, TraceEdge } from '../../../../contracts/diagnosis/signals.ts';
 import { detectMetricChange, formatMetricChange } from '../../../evidence/metrics/changes.ts';
 import { summarizeSeries } from '../../../evidence/metrics/metric.ts';
@@ -20,9 +24,7 @@ const minErrorPercent = 1;
 /** Creates the tool that reads metrics, traces and external checks. */
 export const createMetricsTool = (reader: ScopedReader): AgentTool<z.infer<typeof MetricsInput>> => ({
   name: 'metrics',
-  description:
-    'Reads `metrics` (time series), `calls` (errors and latency between services) or `checks` (external probes), ' +
-    'abnormal ones first.',
+  description: 'Reads time series, `calls` between services or external `checks`.',
   input: MetricsInput,
   async run({ type, namespace = reader.context.subject.scope.namespace, filter }) {
     const query = { verb: 'signals', of: type, namespace } as const;
@@ -34,6 +36,10 @@ export const createMetricsTool = (reader: ScopedReader): AgentTool<z.infer<typeo
     return { type: 'cluster', from, text: joinLines(lines) };
   },
 });
+
+/** Lists the results of a type that the rules have read, if they have any items. */
+export const listSignals = ({ reads }: ClusterStateRecord, type: z.infer<typeof MetricType>): QueryResult[] =>
+  reads.flatMap(({ result }) => (result.is === type && result.items.length > 0 ? result : []));
 
 /** Formats one line per signal. The abnormal ones are sorted, worst first. */
 export function renderSignals(result: QueryResult, now: Instant): { abnormal: string[]; others: string[] } {

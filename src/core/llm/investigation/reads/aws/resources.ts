@@ -32,6 +32,9 @@ const FindInput = z.strictObject({
   filter,
 });
 const historySamples = 12;
+/** The first request has this share of each part of a description, and room for at least one line. */
+const overviewScale = 0.4;
+const minSectionLength = 650;
 
 /** Reads a reference from a name that may begin with that of its parent. */
 export function parseRef({ kind, name }: ResourceInput): AwsRef {
@@ -50,7 +53,7 @@ export function describeAwsEvidence(context: ToolContext): ToolResult[] {
     lines.length === 0 ? [] : [{ type, from, text: joinLines(lines) }];
   return [
     ...(aws && resources[0]
-      ? [renderResource(context, aws, resources[0])]
+      ? [renderResource(context, aws, resources[0], [], overviewScale)]
       : toResults(
           'cluster',
           'CloudWatch alarms',
@@ -120,6 +123,7 @@ function renderResource(
   evidence: AwsEvidence,
   resource: AwsResourceEvidence,
   notes: readonly string[] = [],
+  scale = 1,
 ): ToolResult {
   const { ref, state, settings = {}, related, calls = [], events, metrics, logSources, countedLogs = [] } = resource;
   const { namespace, dimensions } = buildMetricQuery(ref, state, '', '') ?? {};
@@ -141,10 +145,10 @@ function renderResource(
     (key) => `${key}: ${formatMetricHistory(measured, key, { samples: historySamples })}`,
   );
   const section = (title: string, lines: readonly string[], maxLength: number) =>
-    lines.length === 0 ? [] : [title, joinLines(lines, maxLength)];
+    lines.length === 0 ? [] : [title, joinLines(lines, Math.max(minSectionLength, scale * maxLength))];
   const logSection = (title: string, lines: AwsResourceEvidence['logs']) => {
     const logs = [{ pod: '', lines: lines.map(formatEvent).reverse() }];
-    return sendLogs && lines.length > 0 ? [title, condenseLogs(logs, subject.clusterState.at, 2000)] : [];
+    return sendLogs && lines.length > 0 ? [title, condenseLogs(logs, subject.clusterState.at, scale * 2000)] : [];
   };
   const parts = [
     ...section('State:', listFields(state), 1500),
