@@ -3,7 +3,7 @@ import type { LlmSettings } from '../../contracts/config/llm.ts';
 import type { ListedModel, Llm, PriceList, TokenUsage } from '../platform/ports/llm.ts';
 
 /** Returns what a request costs, in US dollars. */
-export type Price = ListedModel['computeCost'];
+type Price = ListedModel['computeCost'];
 
 /** Where a model's price is looked up: first among the owner's prices, and then in the provider's list. */
 export interface Prices {

@@ -49,6 +49,8 @@ export interface ModelOptions {
   slowReads?: number;
   /** The number of the answer during which another alert joins the incident. */
   staleAt?: number;
+  /** Selects another provider or model. */
+  env?: NodeJS.ProcessEnv;
   /** Sets the server up, and returns the alert to deliver in place of the scenario's. */
   prepare?: (server: HttpTestServer) => Promise<unknown>;
 }
@@ -69,6 +71,7 @@ export async function startWithModel({
   sources,
   slowReads = 0,
   staleAt,
+  env,
   prepare,
 }: ModelOptions) {
   let answerCount = 0;
@@ -108,7 +111,7 @@ export async function startWithModel({
     },
     wrapPorts: (ports) => ({
       ...ports,
-      llm: createLocalLlm(model.env),
+      llm: createLocalLlm({ ...model.env, ...env }),
       ...(sources && { evidence: { open: async () => sources } }),
       clusters: {
         async open(...args) {
@@ -135,6 +138,7 @@ export async function startWithModel({
   }
   return {
     ...server,
+    model,
     countRequests: () => model.requests.length,
     countAnswers: () => answerCount,
     post,
