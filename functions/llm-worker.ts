@@ -4,9 +4,12 @@ import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
 import { clusters } from '../src/runtime/aws/ports/clusters.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { evidence } from '../src/runtime/aws/ports/evidence.ts';
+import { git } from '../src/runtime/aws/ports/git.ts';
 import { embedder, knowledge, reranker } from '../src/runtime/aws/ports/knowledge.ts';
 import { llm } from '../src/runtime/aws/ports/llm.ts';
+import { parser } from '../src/runtime/aws/ports/parser.ts';
 import { objects, reportFiles } from '../src/runtime/aws/ports/s3.ts';
+import { secrets } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, inventory, timer } from '../src/runtime/aws/ports/system.ts';
 
 /** Answers questions and summarizes incidents from the LLM queue. */
@@ -25,4 +28,7 @@ export const handler = createJobHandler(processLlmJob, {
   knowledge,
   embedder,
   reranker,
+  secrets,
+  git,
+  parser,
 });

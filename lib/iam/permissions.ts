@@ -9,7 +9,7 @@ import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
 import { alarmStatusReads } from '../../src/contracts/aws/permissions.ts';
 import { type ClusterIdentity, redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
-import { repositorySecretPrefix } from '../../src/contracts/gitops/repository.ts';
+import { readTokenSecretPrefix, repositorySecretPrefix } from '../../src/contracts/gitops/repository.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
 import { type FunctionId, functionSpecs, getFunctionPorts } from '../lambda/function-specs.ts';
 import type { Partition } from './partitions.ts';
@@ -107,6 +107,7 @@ const redactionKeyPermission: FunctionPermission = {
 const secretScopes = {
   webhooks: { under: webhookSecretPrefix },
   repositories: { under: repositorySecretPrefix },
+  'read-tokens': { under: readTokenSecretPrefix },
   'link-key': { named: linkSecretName },
 };
 

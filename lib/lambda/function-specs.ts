@@ -23,7 +23,7 @@ export interface FunctionSpec {
   /** Limits the `aws` port to the status of alarms, which the function reads with its own role. */
   readonly aws?: 'alarms';
   /** The secrets that its ports may access. Cluster credentials follow from `clusterIdentity` instead. */
-  readonly secrets?: 'webhooks' | 'repositories' | 'link-key';
+  readonly secrets?: 'webhooks' | 'repositories' | 'read-tokens' | 'link-key';
   /**
    * How the `connectors` port sends requests: with the credentials, or through `connection-tester`. Without it, the port
    * can only describe connections.
@@ -282,6 +282,7 @@ const specs = {
     timeoutSeconds: 590,
     writes: [...llmPartitions, 'scanUsage'],
     clusterIdentity: 'reader',
+    secrets: 'read-tokens',
     knowledge: 'read',
     unusedActions: ['s3:PutObject'],
   },
@@ -290,6 +291,7 @@ const specs = {
     timeoutSeconds: 300,
     writes: [...llmPartitions, 'scanUsage'],
     clusterIdentity: 'reader',
+    secrets: 'read-tokens',
     knowledge: 'read',
     unusedActions: ['s3:PutObject'],
   },

@@ -24,6 +24,7 @@ export interface GiteaRepository {
   readonly url: string;
   /** A token with only the scope that Mendgate needs. */
   readonly token: string;
+  readonly readToken: string;
   /** Runs Git in a clone, which `push` and `merge` bring up to date. */
   git(...args: string[]): Promise<string>;
   /** Commits files on top of `main`, and returns the commit. `null` deletes a file. */
@@ -41,7 +42,7 @@ export interface Gitea extends AsyncDisposable {
 
 interface Server {
   readonly origin: string;
-  readonly tokens: { readonly owner: string; readonly repository: string };
+  readonly tokens: { readonly owner: string; readonly repository: string; readonly reader: string };
   run(program: string, ...args: string[]): Promise<string>;
 }
 
@@ -88,7 +89,11 @@ export async function startGitea(directory: string): Promise<Gitea> {
       '',
     );
   await administer('create', `--email=${user}@example.com`, '--random-password', '--must-change-password=false');
-  const tokens = { owner: await createToken('all'), repository: await createToken('write:repository') };
+  const tokens = {
+    owner: await createToken('all'),
+    repository: await createToken('write:repository'),
+    reader: await createToken('read:repository'),
+  };
   const running = cleanups.move();
   return {
     createRepository: (name) => createRepository({ origin, tokens, run }, name, join(directory, 'clones', name)),
@@ -128,6 +133,7 @@ async function createRepository(
   return {
     url,
     token: tokens.repository,
+    readToken: tokens.reader,
     git,
     async push(files, message = 'Update') {
       await git('pull', '--ff-only');

@@ -15,6 +15,7 @@ export function openGitea(url: string, token: string): GitRepository {
   const { client, scope, send, find, readCommit, toPullRequest, methods } = openGitHubStyleApi(url, token, {
     apiUrl,
     pullsUrl: `${url}/pulls`,
+    branchesPath: 'branches',
   });
   const { repos } = client.rest;
   const root = `/repos/${scope.owner}/${scope.repo}`;

@@ -28,7 +28,7 @@ function createClient(baseUrl: string, token: string): Client {
 export function openGitHubStyleApi(
   url: string,
   token: string,
-  { apiUrl, pullsUrl }: { apiUrl: string; pullsUrl: string },
+  { apiUrl, pullsUrl, branchesPath }: { apiUrl: string; pullsUrl: string; branchesPath: string },
 ) {
   const client = createClient(apiUrl, token);
   const { repos, pulls } = client.rest;
@@ -51,6 +51,13 @@ export function openGitHubStyleApi(
         isPublic: !data.private,
         isReadOnly: data.archived || data.permissions?.push === false,
       };
+    },
+    async canWrite() {
+      // These hosts do not describe a token. They call an empty request invalid only if the token may send it.
+      const request = client.request(`POST /repos/${owner}/${repo}/${branchesPath}`, { data: {} });
+      const toAnswer = (error: { status: number }) =>
+        error.status < 500 && error.status !== 429 ? error.status === 422 : Promise.reject(error);
+      return send(request.then(() => true, toAnswer));
     },
     async listDirectory(commit, path) {
       const data = await getContent(commit, path);

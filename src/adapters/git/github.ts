@@ -13,6 +13,7 @@ export function openGitHub(url: string, token: string): GitRepository {
   const { client, scope, send, find, readCommit, toPullRequest, methods } = openGitHubStyleApi(url, token, {
     apiUrl,
     pullsUrl: `${url}/pull`,
+    branchesPath: 'git/refs',
   });
   const { repos, git, pulls } = client.rest;
   const { owner, repo } = scope;

@@ -1,5 +1,13 @@
 import { createRequesterFn } from '@gitbeaker/requester-utils';
-import { Branches, Commits, MergeRequests, Projects, Repositories, RepositoryFiles } from '@gitbeaker/rest';
+import {
+  Branches,
+  Commits,
+  MergeRequests,
+  PersonalAccessTokens,
+  Projects,
+  Repositories,
+  RepositoryFiles,
+} from '@gitbeaker/rest';
 import { parseJson } from '../../contracts/common/json.ts';
 import { parseGitUrl } from '../../contracts/gitops/repository.ts';
 import type { GitRepository, PullRequest } from '../../core/platform/ports/git.ts';
@@ -60,6 +68,11 @@ export function openGitLab(url: string, token: string): GitRepository {
     async describe() {
       const data = await send(new Projects(openCall()).show(project));
       return { defaultBranch: data.default_branch, isPublic: data.visibility === 'public', isReadOnly: data.archived };
+    },
+    async canWrite() {
+      // This also describes the access token of a project or group.
+      const { scopes = [] } = await send(new PersonalAccessTokens(openCall()).show());
+      return scopes.some((scope) => !scope.startsWith('read_'));
     },
     async listDirectory(ref, path) {
       const query = { ref, path, perPage, maxPages: maxDirectoryEntries / perPage };

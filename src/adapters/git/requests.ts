@@ -107,7 +107,7 @@ export function createRequestWrappers(url: string, token: string) {
     const known = [error, (error as Error).cause].find((cause) => cause instanceof MendgateError);
     const status = ErrorStatus.safeParse(error).data?.status;
     const [code, hint] = known ? [known.code, known.hint] : classify(status, message);
-    const text = `${url}: ${truncateText(message, 300)}`;
+    const text = `${url}: ${truncateText(message, 300) || `HTTP ${status}`}`;
     // Octokit reports a network error as status 500 without a response.
     const hasResponse = status !== undefined && (status !== 500 || (error as { response?: unknown }).response);
     return code === 'Unavailable' && !hasResponse

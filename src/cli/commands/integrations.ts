@@ -2,6 +2,7 @@ import { type ChannelStatus, formatDestination, formatRouting } from '../../cont
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { allowsModelSql, formatAccess, formatAddress, modelSqlAccess } from '../../contracts/connectors/connection.ts';
 import { formatSourceOptions, formatSourceScope } from '../../contracts/diagnosis/evidence-sources.ts';
+import { describeUses } from '../../contracts/gitops/repository.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
@@ -57,11 +58,11 @@ const kinds = {
         item,
         name: item.id,
         type: item.provider,
-        details: [item.url],
+        details: [item.url, ...describeUses(item)],
       })),
     test: (client, repository) => client.call('test-repository', { params: { repository } }),
     remove: (client, repository) => client.call('disconnect-repository', { params: { repository } }),
-    afterRemoval: 'Revoke its token at the provider too.',
+    afterRemoval: 'Revoke its tokens at the provider too.',
   },
   connection: {
     list: async (client) =>

@@ -171,6 +171,13 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
     optional(
       command(
+        'deployments',
+        'Report deployments and their commits from a CI pipeline',
+        async () => (await import('./deployments.ts')).deploymentsCommand,
+      ),
+    ),
+    optional(
+      command(
         'services',
         'Probe and fix services, once or on a schedule',
         async () => (await import('./services.ts')).servicesCommand,

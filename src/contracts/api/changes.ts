@@ -4,6 +4,7 @@ import { describeGaps, HistoryGap } from '../changes/history.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant, PlatformTime } from '../common/time.ts';
+import { parseGitUrl, RepositoryId } from '../gitops/repository.ts';
 import { NamespaceName } from '../tenancy/project.ts';
 import { defineRoutes } from './routes/route.ts';
 
@@ -44,6 +45,21 @@ export const DeploymentReport = z.strictObject({
   namespace: NamespaceName,
   workload: z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name'),
   version: line.describe('What was deployed, such as a tag or commit.'),
+  repository: z
+    .string()
+    .max(300)
+    .refine(
+      (text) =>
+        RepositoryId.safeParse(text).success || /^[\w.-]+(?:\/[\w.-]+)+$/.test(parseGitUrl(text)?.project ?? ''),
+      'must be the name or Git URL of a repository',
+    )
+    .optional()
+    .describe('The name or Git URL of the repository. It is read only if an owner has opened it to the project.'),
+  commit: z
+    .string()
+    .regex(/^[0-9a-f]{7,64}$/, 'must be a commit hash')
+    .optional()
+    .describe('The commit that was built. Without it, `version` is looked up in `repository`.'),
   description: line.optional().describe('For example, the title of the commit.'),
   author: line.optional().describe("Shown beside the caller's own name."),
 });

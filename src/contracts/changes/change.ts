@@ -39,6 +39,9 @@ export const FieldDiff = z.strictObject({
 export type FieldDiff = z.infer<typeof FieldDiff>;
 nameSchema({ FieldDiff }, 'A field, or some lines of a text, before and after a change. Secret values are redacted.');
 
+/** The code that a pipeline says it has deployed. `repository` is a name, or a host and path, and grants no access. */
+export const DeployedCode = z.strictObject({ repository: text.optional(), revision: text });
+
 /** A change to a resource's desired state. Only `diff` and `manifest` can supply a value for a plan. */
 export const Change = z.looseObject({
   /** When it was made or, if `notBefore` is set, when it was noticed. */
@@ -61,6 +64,8 @@ export const Change = z.looseObject({
   revision: text.optional(),
   /** The Git commit that Argo CD or Flux applied. */
   commit: text.optional(),
+  /** Set if a deployment report names a repository or a commit. */
+  deployed: DeployedCode.optional(),
   /** Whether the workload, or the workloads that use the object, were healthy before. Absent if that is unknown. */
   wasHealthy: z.boolean().optional(),
 });

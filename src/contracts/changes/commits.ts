@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { formatResource } from '../common/resource.ts';
-import { Instant } from '../common/time.ts';
+import { Instant, secondsBetween } from '../common/time.ts';
 
 /** A commit. Its author chose every field except `sha` and `url`. */
 export const Commit = z.strictObject({
@@ -18,10 +18,13 @@ export const CommitRange = z.strictObject({
   repository: z.string(),
   /** Where the two revisions were read, such as `image tags`. */
   basis: z.string(),
-  from: z.string(),
+  /** Absent for the first deployment that was reported. */
+  from: z.string().optional(),
   to: z.string(),
   /** Whether `from` is known to have been healthy. Otherwise it is the previous revision. */
   wasHealthy: z.boolean(),
+  /** When a pipeline reported the deployment of `to`. */
+  reportedAt: Instant.optional(),
   /** Newest first. */
   commits: z.array(Commit),
   /** The comparison on the Git host. */
@@ -31,14 +34,26 @@ export const CommitRange = z.strictObject({
 });
 export type CommitRange = z.infer<typeof CommitRange>;
 
+/** Whether a text can be a commit, tag or branch. A revision becomes part of a URL and of a range in Git's syntax. */
+export const isSafeRevision = (text: string): boolean => /^\w[\w.+-]{0,127}$/.test(text) && !/\.\.|\.$/.test(text);
+
+/** Whether a report can be about a rollout. A pipeline reports within half an hour before or after it. */
+export const isReportOf = (reportedAt: Instant, rolloutAt: Instant | undefined): boolean =>
+  rolloutAt !== undefined && Math.abs(secondsBetween(reportedAt, rolloutAt)) <= 1800;
+
 /** Shortens a commit hash, and leaves a tag as it is. */
 export const shortenRevision = (revision: string): string =>
   /^[0-9a-f]{13,}$/.test(revision) ? revision.slice(0, 7) : revision;
 
 /** Says in one sentence which commits a range has. */
-export const describeCommitRange = ({ workload, repository, basis, from, to, wasHealthy }: CommitRange): string =>
-  `Commits in ${repository} from the ${wasHealthy ? 'last healthy' : 'previous'} revision of ${formatResource(workload)} ` +
-  `(${shortenRevision(from)}) to the current one (${shortenRevision(to)}), according to ${basis}`;
+export function describeCommitRange({ workload, repository, basis, from, to, wasHealthy }: CommitRange): string {
+  const name = formatResource(workload);
+  const span =
+    from === undefined
+      ? `up to the current revision of ${name}`
+      : `from the ${wasHealthy ? 'last healthy' : 'previous'} revision of ${name} (${shortenRevision(from)}) to the current one`;
+  return `Commits in ${repository} ${span} (${shortenRevision(to)}), according to ${basis}`;
+}
 
 /** Formats a range as lines of text. */
 export const formatCommitRange = (range: CommitRange): string[] => [

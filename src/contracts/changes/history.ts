@@ -3,7 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { addPeriod } from '../common/text.ts';
 import { Instant, secondsBetween } from '../common/time.ts';
 import { formatObjectRef, KubeObject, type ObjectRef, OtherKind } from '../kubernetes/core.ts';
-import { Change } from './change.ts';
+import { Change, DeployedCode } from './change.ts';
 import { DetectionSettings } from './detection.ts';
 
 const text = z.string();
@@ -156,3 +156,10 @@ export type Baseline = z.infer<typeof Baseline>;
 /** How many deployments were reported for each namespace of a project on one UTC day (`YYYY-MM-DD`). */
 export const DeploymentUsage = z.strictObject({ day: text, counts: z.record(text, z.int()) });
 export type DeploymentUsage = z.infer<typeof DeploymentUsage>;
+
+/** A reported deployment of other code than the workload had before. */
+export const DeployedRelease = DeployedCode.extend({ workload: text, at: Instant });
+export type DeployedRelease = z.infer<typeof DeployedRelease>;
+
+/** The latest releases in a namespace, newest first. They outlive its changes, because the previous one can be months old. */
+export const LatestDeployments = z.strictObject({ items: z.array(DeployedRelease) });

@@ -155,6 +155,9 @@ export const stepWiring = {
     'knowledge',
     'embedder',
     'reranker',
+    'secrets',
+    'git',
+    'parser',
   ],
   'investigate-with-llm': [
     'clock',
@@ -169,6 +172,9 @@ export const stepWiring = {
     'knowledge',
     'embedder',
     'reranker',
+    'secrets',
+    'git',
+    'parser',
   ],
   'plan-remediation': [
     'connectors',

@@ -2,9 +2,12 @@ import * as z from 'zod';
 import { isLocalhost } from '../common/hosts.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { ProjectId } from '../tenancy/project.ts';
 
 /** The prefix of the secrets that hold repository tokens. */
 export const repositorySecretPrefix = 'repository-';
+/** The prefix of those that hold read-only tokens. A function that calls the model can read no others. */
+export const readTokenSecretPrefix = `${repositorySecretPrefix}read-`;
 
 function isSafeUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
@@ -66,22 +69,76 @@ const RepositorySettings = z.strictObject({
   mappings: z.array(SourceMapping).max(200).default([]),
 });
 
-/** Connects a repository, or replaces its settings and token. */
+/** A file or directory, from the root of a repository. It has nothing that a host could resolve to another path. */
+export const RepositoryPath = z
+  .string()
+  .max(500)
+  .refine(
+    (path) =>
+      !/[\p{Cc}\\]|%[\da-f]{2}/iu.test(path) && path.split('/').every((part) => !['', '.', '..'].includes(part)),
+    'must be a path from the root of the repository, such as services/cart',
+  );
+
+/** Stands for all incidents in a list of projects. */
+export const everyProject = '*';
+
+/** Who may read a repository's commits, diffs and files, and which. */
+export const ReadingAccess = z.strictObject({
+  projects: z
+    .array(z.union([ProjectId, z.literal(everyProject)]))
+    .max(100)
+    .default([])
+    .describe('The projects whose incidents may read it. None means incidents without a project, and * means all.'),
+  paths: z
+    .array(RepositoryPath.refine((path) => !path.includes('*'), 'must be a file or directory, and not a pattern'))
+    .max(20)
+    .default([])
+    .describe('The files and directories that may be read. None means all.'),
+});
+export type ReadingAccess = z.infer<typeof ReadingAccess>;
+
+const Token = z.string().regex(/^[\x21-\x7e]{8,2000}$/, 'must be 8 to 2000 visible ASCII characters');
+
+/** Connects a repository, or replaces its settings and tokens. A connected repository keeps what is omitted. */
 export const ConnectRepositoryRequest = RepositorySettings.extend({
-  /** If omitted, a connected repository keeps its mappings. */
   mappings: RepositorySettings.shape.mappings.unwrap().optional(),
-  /** If omitted, a connected repository keeps its token. */
-  token: z
-    .string()
-    .regex(/^[\x21-\x7e]{8,2000}$/, 'must be 8 to 2000 visible ASCII characters')
-    .optional(),
+  token: Token.nullable().optional().describe('The token that opens pull requests. null removes it.'),
+  reading: ReadingAccess.extend({ token: Token.optional().describe('A token that cannot write.') })
+    .nullable()
+    .optional()
+    .describe('Opens the code to incidents and their model. null closes it.'),
 });
 export type ConnectRepositoryRequest = z.infer<typeof ConnectRepositoryRequest>;
-nameSchema({ ConnectRepositoryRequest }, 'A repository and its access token.');
+nameSchema({ ConnectRepositoryRequest }, 'A repository and its access tokens.');
 
-export const Repository = RepositorySettings.extend({ id: RepositoryId, tenant: z.string(), connectedAt: Instant });
+export const Repository = RepositorySettings.extend({
+  id: RepositoryId,
+  tenant: z.string(),
+  connectedAt: Instant,
+  /** Set if it has no token for pull requests. */
+  isReadOnly: z.literal(true).optional(),
+  /** Set if an owner has opened it for reading. */
+  reading: ReadingAccess.optional(),
+});
 export type Repository = z.infer<typeof Repository>;
-nameSchema({ Repository }, 'A Git repository in which Mendgate may open pull requests.');
+nameSchema({ Repository }, 'A Git repository in which Mendgate may open pull requests, read code, or both.');
+
+/** Whether the incidents of a project or, for undefined, those without one may read a repository's code. */
+export function isOpenTo({ reading }: Repository, project: string | undefined): boolean {
+  if (reading === undefined) return false;
+  if (reading.projects.includes(everyProject)) return true;
+  return project === undefined ? reading.projects.length === 0 : reading.projects.includes(project);
+}
+
+/** Says what Mendgate may do in a repository, in one phrase for each use. */
+export function describeUses({ isReadOnly, reading }: Repository): string[] {
+  const pullRequests = isReadOnly ? [] : ['pull requests'];
+  if (reading === undefined) return pullRequests;
+  const { projects, paths } = reading;
+  const listed = projects.length === 0 ? 'incidents without a project' : `incidents of ${projects.join(', ')}`;
+  const readers = projects.includes(everyProject) ? 'all incidents' : listed;
+  return [...pullRequests, `${readers} can read ${paths.length === 0 ? 'all paths' : paths.join(', ')}`];
+}
 
 /** All connected repositories. */
 export const RepositoryList = z.strictObject({ items: z.array(Repository) });
@@ -94,4 +151,10 @@ export function parseGitUrl(text: string): { host: string; project: string } | u
   const { hostname, pathname } = new URL(address);
   const project = pathname.split('/').filter(Boolean).join('/');
   return { host: hostname.toLowerCase(), project: project.replace(/\.git$/, '') };
+}
+
+/** Returns the same text for the HTTPS and SSH addresses of a repository. */
+export function identifyRepository(url: string): string {
+  const parsed = parseGitUrl(url);
+  return parsed === undefined ? '(invalid URL)' : `${parsed.host}/${parsed.project.toLowerCase()}`;
 }

@@ -185,6 +185,7 @@ const guardGit: Guard<Ports['git']> = (git, bulkheads) => ({
       client,
       {
         describe: 'read',
+        canWrite: 'read',
         getHead: 'read',
         listDirectory: 'read',
         readFile: 'read',

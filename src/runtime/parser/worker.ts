@@ -2,6 +2,7 @@
 import { serveParserTasks } from '../../adapters/parser/serve.ts';
 import { deliveryTasks } from '../../core/alerts/delivery-tasks.ts';
 import { readDocumentsTask } from '../../core/knowledge/ingestion/read-documents.ts';
+import { maskFileTask } from '../../core/planning/gitops/code/mask-file.ts';
 import { findEditTask } from '../../core/planning/gitops/find-edit.ts';
 import { findUpgradeTask } from '../../core/planning/gitops/proof/find-upgrade.ts';
 import { repeatEditTask } from '../../core/planning/gitops/repeat-edit.ts';
@@ -12,4 +13,5 @@ await serveParserTasks([
   findEditTask,
   repeatEditTask,
   findUpgradeTask,
+  maskFileTask,
 ]);

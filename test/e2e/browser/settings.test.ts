@@ -7,7 +7,7 @@ import policy from '../../../layers/default-config/policy.json' with { type: 'js
 import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { serve } from '../../support/connectors/helpers.ts';
 import { startFakePrometheus } from '../../support/fakes/fake-prometheus.ts';
-import { startGitHost, token } from '../../support/fakes/git-host.ts';
+import { readToken, startGitHost, token } from '../../support/fakes/git-host.ts';
 import { startReceiver } from '../../support/server/channels.ts';
 import {
   allowPageErrors,
@@ -168,6 +168,10 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await see('prod/shop is defined in overlays/prod');
   await click('Test deploy');
   await see(`Connected to ${host.url}`);
+  await click('Edit deploy');
+  await page.getByRole('checkbox', { name: 'Read code' }).check();
+  await submitDialog(page, 'Update deploy', { 'Read-only token': readToken, 'Paths that may be read': 'overlays' });
+  await see('pull requests · incidents without a project can read overlays');
   await inspect('repositories');
   await click('Remove deploy');
   await submitDialog(page, 'Remove repository');

@@ -48,11 +48,11 @@ test('reads an incident or a period from the server', async () => {
   const server = await startTestServer();
   const changes = (...args: string[]) =>
     mendgate('incidents', 'changes', ...args, '--server', server.address, '--token', tokenFor('vera'));
-  const body = { namespace: 'shop', workload: 'cart', version: 'v2' };
-  await server.send('POST', '/api/v1/deployments', { as: 'owner', body });
+  const report = ['deployments', 'report', 'cart', 'v2', '-n', 'shop', '--repository', 'cart', '--commit', '4f2a9c1'];
+  await mendgate(...report, '--server', server.address, '--token', tokenFor('ada'));
   const { incident } = await server.openApprovalRequest();
   expect((await changes(incident)).stdout).toContain(`Changes for incident ${incident}`);
-  expect((await changes('-n', 'shop')).stdout).toContain('CI reported the deployment of v2');
+  expect((await changes('-n', 'shop')).stdout).toContain('CI reported the deployment of v2 (commit 4f2a9c1)');
   expect((await changes('-n', 'payments')).stdout).not.toContain('CI reported');
   expectCliError(await changes(incident, '--since', '2h'), 2, /--since cannot be used with an incident/);
   expectCliError(await changes('--since', 'yesterday'), 2, /--since yesterday is not a time/);

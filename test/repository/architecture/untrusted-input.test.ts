@@ -102,19 +102,22 @@ const listImportedNames = (path: string, text: string): string[] =>
 
 test('the code that reads a repository is entered only through its parser tasks', () => {
   const isInside = (path: string) =>
-    /^(proof\/|sources\/|(find-edit|repeat-edit|suggestions)\.ts)/.test(path.replace(gitops, ''));
+    /^(proof\/|sources\/|(code\/mask-file|find-edit|repeat-edit|suggestions)\.ts)/.test(path.replace(gitops, ''));
   const entries = [...sources]
     .flatMap(([path, text]) => (isInside(path) ? [] : listImportedNames(path, text)))
     .filter(isInside)
     .map((name) => name.replace(/.*#/, ''));
-  const tasks = ['findEditTask', 'repeatEditTask', 'findUpgradeTask'];
+  const tasks = ['findEditTask', 'repeatEditTask', 'findUpgradeTask', 'maskFileTask'];
   // These are never given the content of a repository.
   const helpers = ['EditReply', 'cannotEdit', 'isPermitted', 'memoize', 'resolvePath', 'toLine'];
   const forLiveObjects = ['addNames', 'describeRelease', 'isImage', 'mergeValues', 'parseInlineValues', 'traceValues'];
   expect(new Set(entries)).toEqual(new Set([...tasks, ...helpers, ...forLiveObjects]));
   expect(findUsers(/\w+Task\.run\(/)).toEqual([]);
   const callers = findUsers(/\b(readArchive|readFile)\((?<=\b(git|host)\.\w+\()/);
-  expect(callers.filter((path) => !isInside(path))).toEqual([`${gitops}plan-pull-requests.ts`]);
+  expect(callers.filter((path) => !isInside(path)).sort()).toEqual([
+    `${gitops}code/reader.ts`,
+    `${gitops}plan-pull-requests.ts`,
+  ]);
 });
 
 test('only a parser task reads the formats of documents', () => {

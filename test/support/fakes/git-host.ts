@@ -3,13 +3,15 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { type HttpBindings, serve } from '@hono/node-server';
 import { Hono } from 'hono';
 import { createDirectoryForRun } from '../run-directory.ts';
 
 export type Files = Record<string, string>;
 export const token = 'repository-access-token';
+/** It can send only GET requests, although its account may push. */
+export const readToken = 'repository-reading-secret';
 
 interface Pull {
   number: number;
@@ -48,6 +50,8 @@ function createRepository() {
       const bytes = raw('cat-file', 'blob', `${ref}:${path}`);
       return { content: bytes.toString('base64'), size: bytes.length };
     },
+    /** Returns the mode of a path, such as 120000 for a symbolic link and 160000 for a submodule. */
+    getMode: (ref = '', path: string) => (path === '' ? '040000' : git('ls-tree', ref, '--', path).slice(0, 6)),
     archive: (ref = '') => new Uint8Array(raw('archive', '--format=tar.gz', '--prefix=deploy/', ref)),
     list: (ref: string | undefined, path = '') =>
       git('ls-tree', `${ref}:${path}`)
@@ -146,8 +150,17 @@ function createGitHubApi({ git, ...repository }: Repository) {
     .get('/tarball/:ref', (c) => c.body(repository.archive(c.req.param('ref'))))
     .get('/contents/:path?', (c) => {
       const [ref, path] = [c.req.query('ref'), c.req.param('path') ?? ''];
-      if (git('cat-file', '-t', `${ref}:${path}`) === 'blob')
-        return c.json({ type: 'file', path, ...repository.read(ref, path) });
+      const mode = repository.getMode(ref, path);
+      if (mode === '160000') return c.json({ type: 'submodule', path });
+      if (mode === '120000') {
+        // GitHub answers with the target of a link if that is a file.
+        const target = posix.join(posix.dirname(path), git('cat-file', 'blob', `${ref}:${path}`));
+        const isFile = repository.getMode(ref, target).startsWith('100');
+        return c.json(
+          isFile ? { type: 'file', path: target, ...repository.read(ref, target) } : { type: 'symlink', path },
+        );
+      }
+      if (mode.startsWith('100')) return c.json({ type: 'file', path, ...repository.read(ref, path) });
       return c.json(
         repository.list(ref, path).map(({ name, type }) => ({ name, type: type === 'tree' ? 'dir' : 'file' })),
       );
@@ -161,7 +174,8 @@ function createGitHubApi({ git, ...repository }: Repository) {
       return c.json({ sha: git('commit-tree', tree, '-p', parents[0], '-m', message) });
     })
     .post('/git/refs', async (c) => {
-      const { ref, sha } = await c.req.json<{ ref: string; sha: string }>();
+      const { ref, sha } = await c.req.json<{ ref?: string; sha: string }>();
+      if (ref === undefined) return c.json({ message: 'Invalid request. "ref", "sha" weren\'t supplied.' }, 422);
       return c.json({ result: git('update-ref', ref, sha, '') });
     })
     .delete('/git/refs/:ref', (c) => c.json({ result: git('update-ref', '-d', `refs/${c.req.param('ref')}`) }))
@@ -230,7 +244,9 @@ export async function startGitHost(name: string, files: Files) {
   const faults = new Map<string, 'lose response' | 'reject' | 'already exists'>();
   const app = new Hono<{ Bindings: HttpBindings }>({ strict: false })
     .use(async (c, next) => {
-      if (!c.req.header('authorization')?.endsWith(` ${token}`)) return c.json({ message: 'Bad credentials' }, 401);
+      const sent = c.req.header('authorization')?.split(' ')[1];
+      if (sent !== token && sent !== readToken) return c.json({ message: 'Bad credentials' }, 401);
+      if (sent === readToken && c.req.method !== 'GET') return c.json({ message: 'Resource not accessible' }, 403);
       const key = c.req.method === 'POST' ? (c.req.path.split('/').at(-1) ?? '') : '';
       const fault = faults.get(key);
       faults.delete(key);
@@ -241,6 +257,9 @@ export async function startGitHost(name: string, files: Files) {
       return undefined;
     })
     .route(`/api/v3/repos/acme/${name}`, createGitHubApi(repository))
+    .get('/api/v4/personal_access_tokens/self', (c) =>
+      c.json({ scopes: c.req.header('authorization')?.endsWith(readToken) ? ['read_api'] : ['api'] }),
+    )
     .route('/api/v4/projects/:project', createGitLabApi(repository))
     .onError((_, c) => c.json({ message: 'Not Found' }, 404));
   const server = serve({ fetch: app.fetch, hostname: '127.0.0.1', port: 0, overrideGlobalObjects: false });

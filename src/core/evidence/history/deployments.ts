@@ -1,21 +1,26 @@
 import type { DeploymentReport } from '../../../contracts/api/changes.ts';
 import { describeCredential, type Principal } from '../../../contracts/auth/principal.ts';
 import type { Change } from '../../../contracts/changes/change.ts';
-import type { DeploymentUsage } from '../../../contracts/changes/history.ts';
+import { isSafeRevision, shortenRevision } from '../../../contracts/changes/commits.ts';
+import type { DeployedRelease, DeploymentUsage } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { identifyRepository, RepositoryId } from '../../../contracts/gitops/repository.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
 import { commit } from '../../platform/store/commit.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { createItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
-import { createChangeItem } from './list-changes.ts';
+import { createChangeItem, type HistoryRef } from './list-changes.ts';
 
 /** Per UTC day and cluster. A diagnosis reads 500 changes, and reports must not displace the recorded ones. */
 const quotas = { namespace: 100, project: 1000 };
+/** How many releases are kept. Those of a namespace share one item. */
+const keptReleases = { workload: 4, namespace: 400 };
 
 /**
  * Adds a reported deployment to the history. `project` owns its namespace.
@@ -33,10 +38,14 @@ export async function recordDeployment(
     throw new MendgateError('Conflict', 'the change history is turned off', 'Set enabled in the history settings.');
   const { namespace, workload } = report;
   const [id, at] = [ids.next(), clock.now()];
-  const change = toChange(report, caller, at);
+  const deployed = readCode(report);
+  const change = { ...toChange(report, caller, at), ...(deployed && { deployed }) };
+  const latestKey = keys.latestDeployments(tenant, cluster, namespace);
   const key = keys.deploymentUsage(tenant, cluster, project);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.deploymentUsage, key);
+    const latest = await loadItem(store, schemas.latestDeployments, latestKey);
+    const items = addRelease(latest?.value.items ?? [], workload, deployed && { ...deployed, workload, at });
     // Retention finds a cluster's history through its recording, which is missing if the cluster was never read.
     const recordingKey = keys.recording(tenant, cluster);
     const recording = { tenant, cluster, intervalSeconds, retentionDays, partialReads: [], openGaps: [] };
@@ -46,6 +55,7 @@ export async function recordDeployment(
       writes: [
         ...(isFirst ? [createItem(schemas.recording, recordingKey, recording)] : []),
         upsertItem(schemas.deploymentUsage, key, stored, countDeployment(stored?.value, namespace, at)),
+        upsertItem(schemas.latestDeployments, latestKey, latest, { items }),
         createChangeItem({ tenant, cluster }, id, change),
       ],
       log: [
@@ -62,16 +72,46 @@ export async function recordDeployment(
   return change;
 }
 
+/** Lists the latest releases that were reported for a workload, newest first. */
+export async function listReleases(
+  store: Store,
+  { tenant, cluster }: HistoryRef,
+  { namespace = '', name }: { namespace?: string | undefined; name: string },
+): Promise<DeployedRelease[]> {
+  const latest = await loadItem(store, schemas.latestDeployments, keys.latestDeployments(tenant, cluster, namespace));
+  return latest?.value.items.filter(({ workload }) => workload === name) ?? [];
+}
+
+/** A repeated report is not a release. After one without code, the earlier releases no longer say what was replaced. */
+function addRelease(items: DeployedRelease[], workload: string, release: DeployedRelease | undefined) {
+  const others = items.filter((item) => item.workload !== workload);
+  if (release === undefined) return others;
+  const earlier = items.filter((item) => item.workload === workload);
+  const [last, ...older] = earlier;
+  const own =
+    last?.revision === release.revision ? [{ ...last, ...release, at: last.at }, ...older] : [release, ...earlier];
+  return [...own.slice(0, keptReleases.workload), ...others].slice(0, keptReleases.namespace);
+}
+
+/** Only the host and path of a URL are kept, because a pipeline's URL can contain a token. */
+function readCode({ repository, version, commit }: DeploymentReport): Change['deployed'] {
+  if (repository === undefined) return commit === undefined ? undefined : { revision: commit };
+  if (commit === undefined && (!isSafeRevision(version) || redactText(version) !== version)) return undefined;
+  const name = RepositoryId.safeParse(repository).data ?? identifyRepository(repository);
+  return { repository: name, revision: commit ?? version };
+}
+
 /** No Kubernetes object has the kind `Workload`, so no rule can take the report for an edit of one. */
 function toChange(report: DeploymentReport, { name, credential }: Principal, at: Instant): Change {
-  const { namespace, workload, version, description, author } = report;
+  const { namespace, workload, version, commit = version, description, author } = report;
+  const release = commit.startsWith(version) ? version : `${version} (commit ${shortenRevision(commit)})`;
   const clean = (text: string) => redactText(sanitizeLine(text));
   const reporter = credential?.method === 'service-token' ? describeCredential(credential) : name;
   return {
     at,
     by: clean(author === undefined ? reporter : `${author}, according to ${reporter}`),
     object: { kind: 'Workload', namespace, name: workload },
-    message: clean(`CI reported the deployment of ${version}${description === undefined ? '' : `: ${description}`}`),
+    message: clean(`CI reported the deployment of ${release}${description === undefined ? '' : `: ${description}`}`),
   };
 }
 

@@ -81,7 +81,7 @@ export async function addIncidentEvidence(
   if (path === undefined && pods.length === 0 && repositories.length === 0 && own === shared) return state;
   const reader = await ports.clusters.open(source, 'reader', { session });
   const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
-  const context = { ports, repositories, reader, state: getClusterState(shared), cluster: source, project };
+  const context = { ports, tenant, repositories, reader, state: getClusterState(shared), cluster: source, project };
   const released = repositories.length > 0 ? listSuspectWorkloads(shared, alerts) : [];
   const reading = { cluster: { ...reader, evidenceSources }, settings };
   const [withLogs, ...ranges] = await Promise.all([

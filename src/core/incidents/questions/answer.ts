@@ -26,7 +26,7 @@ import { listOrigins, listQuestions, loadQuestion, type QuestionRef, queueQuesti
 
 type AnswerPorts = LlmPorts &
   SearchPorts &
-  Pick<Ports, 'timer' | 'objects' | 'clusters' | 'aws' | 'inventory' | 'evidence'>;
+  Pick<Ports, 'timer' | 'objects' | 'clusters' | 'aws' | 'inventory' | 'evidence' | 'secrets' | 'git' | 'parser'>;
 
 const maxEarlierAnswers = 3;
 /** Applies separately to the incident's passages and to those found for the question. */

@@ -99,6 +99,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   change: history,
   gap: history,
   deploymentUsage: history,
+  latestDeployments: single('namespace'),
   trackedProblems: history,
   probeRun: { until: '`retentionDays` of the `probes` setting have passed' },
   enhancement: { until: 'its probe run is deleted' },

@@ -5,6 +5,7 @@ import { createAwsLogsTool } from './reads/aws/logs.ts';
 import { createAwsMetricsTool } from './reads/aws/metrics.ts';
 import { createAwsDescribeTool, createAwsFindTool } from './reads/aws/resources.ts';
 import { createChangesTool } from './reads/changes.ts';
+import { createCodeTool } from './reads/code.ts';
 import { createDatabaseTool } from './reads/databases.ts';
 import { createKnowledgeTool } from './reads/knowledge.ts';
 import { createLogsTool } from './reads/logs.ts';
@@ -27,7 +28,7 @@ export function createReadTools(context: ToolContext): AgentTool[] {
     ...(context.cluster ? clusterTools.map((create) => create(reader)) : []),
     ...(aws || subject.clusterState.aws?.resources.length ? [createAwsDescribeTool(context)] : []),
     ...(aws ? [createAwsFindTool(aws), createAwsMetricsTool(aws, context), createAwsLogsTool(aws, context)] : []),
-    ...[createAddressTool, createMetricQueryTool, createStoredLogsTool, createMcpTool].flatMap(
+    ...[createAddressTool, createMetricQueryTool, createStoredLogsTool, createMcpTool, createCodeTool].flatMap(
       (create) => create(context) ?? [],
     ),
     ...[createDatabaseTool(reader) ?? []].flat(),

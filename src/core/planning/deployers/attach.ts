@@ -7,7 +7,7 @@ import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.t
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { attachPullRequests, type PlanningPorts, planKeepSteps, proofSeconds } from '../gitops/plan-pull-requests.ts';
-import { listRepositories } from '../gitops/repositories.ts';
+import { listWritableRepositories } from '../gitops/repositories.ts';
 import { toGitStep } from '../managed-objects.ts';
 import { computePlanHash } from '../plan-hash.ts';
 import { planHelmChange } from './helm-change.ts';
@@ -87,7 +87,7 @@ async function keepInGit(
     return { index, step: toGitStep(step, nameDeployer(deployer), readChanges(step, fields)) };
   });
   if (!['helm', 'kubectl'].includes(deployer.tool) || placed.length < steps.length) return {};
-  const isMapped = (await listRepositories(ports.store, proposal.tenant))
+  const isMapped = (await listWritableRepositories(ports.store, proposal.tenant))
     .flatMap(({ mappings }) => mappings)
     .some(({ cluster, namespace }) => cluster === proposal.cluster && namespace === placed[0]?.step.ref.namespace);
   if (!isMapped) return {};

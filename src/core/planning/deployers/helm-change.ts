@@ -19,7 +19,7 @@ import { hasSourceChecksum, isGenerated, isMendgateAnnotation } from '../generat
 import { openRenderSession, type PlanningPorts, requireHead } from '../gitops/plan-pull-requests.ts';
 import { findUpgradeTask, type UpgradeHost, type UpgradeSearch } from '../gitops/proof/find-upgrade.ts';
 import { memoize } from '../gitops/proof/tree.ts';
-import { listRepositories, openRepository } from '../gitops/repositories.ts';
+import { listWritableRepositories, openRepository } from '../gitops/repositories.ts';
 import { isInPodTemplate } from '../managed-objects.ts';
 import { diffObjectSource, withField } from '../source-changes.ts';
 import { hasSourceEquivalent, readChanges } from './helm-steps.ts';
@@ -125,7 +125,7 @@ async function findUpgrade(
   const published = charts.find(({ name }) => name === search.deployed?.name)?.repository;
   const isMapped = ({ mappings }: { mappings: { namespace: string }[] }) =>
     Number(mappings.some(({ namespace }) => namespace === search.namespace));
-  const connected = (await listRepositories(ports.store, tenant)).toSorted((a, b) => isMapped(b) - isMapped(a));
+  const connected = (await listWritableRepositories(ports.store, tenant)).toSorted((a, b) => isMapped(b) - isMapped(a));
   const addresses = published ? [published] : connected.slice(0, maxRepositories).map(({ url }) => url);
   for (const repository of addresses) {
     const openGit = memoize(async () => (await openRepository(ports, tenant, repository)).git);

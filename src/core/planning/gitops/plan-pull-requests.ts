@@ -42,7 +42,7 @@ import { type EditHost, type EditRefusal, type EditSearch, type FoundEdit, findE
 import { locateSource } from './locate.ts';
 import { searchOtherClusters } from './other-clusters.ts';
 import { memoize } from './proof/tree.ts';
-import { listRepositories, openRepository } from './repositories.ts';
+import { listWritableRepositories, openRepository } from './repositories.ts';
 import { cannotEdit } from './sources/checkout.ts';
 import { isPermitted } from './suggestions.ts';
 
@@ -210,7 +210,7 @@ async function openSources(
   caller: keyof typeof proofSeconds = proposal.submission ? 'request' : 'workflow',
 ) {
   const { tenant } = proposal;
-  const repositories = await listRepositories(ports.store, tenant);
+  const repositories = await listWritableRepositories(ports.store, tenant);
   if (repositories.length === 0) throw cannotEdit('no repository is connected');
   const clusterName = requireCluster(proposal);
   const cluster = await ports.clusters.open(clusterName, 'reader', { session: proposal.id });

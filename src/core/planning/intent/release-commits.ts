@@ -1,4 +1,4 @@
-import type { Commit, CommitRange } from '../../../contracts/changes/commits.ts';
+import { type Commit, type CommitRange, isReportOf } from '../../../contracts/changes/commits.ts';
 import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { toTargetKey } from '../../evidence/format.ts';
@@ -28,12 +28,19 @@ export function selectReleaseCommits(cluster: ClusterState, suspect: Suspect): C
   return [...bySha.values()].slice(0, maxCommits);
 }
 
-/** Whether a release changed a field of a range's workload, such as its image, from one end of the range to the other. */
-const isDeployedBy = (suspect: Suspect, { workload, from, to }: CommitRange): boolean =>
+/**
+ * Whether a release changed a field of a range's workload, such as its image, from one end of the range to the other, or
+ * changed its image when the range was reported.
+ */
+const isDeployedBy = (suspect: Suspect, { workload, from, to, reportedAt }: CommitRange): boolean =>
   listParts(suspect)
     .filter(({ object }) => toTargetKey(object) === toTargetKey(workload))
     .flatMap(({ fields = [] }) => fields)
-    .some(({ before, after }) => hasRevision(before, from) && hasRevision(after, to));
+    .some(({ path, before, after }) =>
+      reportedAt === undefined
+        ? from !== undefined && hasRevision(before, from) && hasRevision(after, to)
+        : path.at(-1) === 'image' && isReportOf(reportedAt, suspect.at),
+    );
 
 /** The image `1.2.0` is usually built from the Git tag `v1.2.0`. */
 const hasRevision = (value: unknown, revision: string): boolean =>

@@ -22,8 +22,11 @@ export interface PullRequest {
  */
 export interface GitRepository {
   describe(): Promise<{ defaultBranch: string; isPublic: boolean; isReadOnly: boolean }>;
+  /** Whether the host shows that the token itself can write. `isReadOnly` is about the token's account. It changes nothing. */
+  canWrite(): Promise<boolean>;
   getHead(branch: string): Promise<string | undefined>;
   listDirectory(commit: string, path: string): Promise<{ name: string; isDirectory: boolean }[]>;
+  /** Never follows a symbolic link or enters a submodule. */
   readFile(commit: string, path: string): Promise<string | undefined>;
   /**
    * Downloads all files of a commit, branch or tag, as a gzipped tar archive for a parser task.

@@ -144,6 +144,8 @@ export const keys = {
     buildKey(historyPartition(tenant, cluster), `${prefixes.gap(namespace)}${to}#${id}`),
   deploymentUsage: (tenant: string, cluster: string, project = '') =>
     buildKey(historyPartition(tenant, cluster), `REPORTED#${project}`),
+  latestDeployments: (tenant: string, cluster: string, namespace: string) =>
+    buildKey(historyPartition(tenant, cluster), `DEPLOYED#${namespace}`),
   trackedProblems: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'PROBLEMS'),
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   quotaUse: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `QUOTA#${id}`),

@@ -7,6 +7,7 @@ import { TrackedProblems } from '../../../contracts/changes/detection.ts';
 import {
   Baseline,
   DeploymentUsage,
+  LatestDeployments,
   ObjectVersions,
   Recording,
   StoredChange,
@@ -166,6 +167,7 @@ export const schemas = {
     order: `${gap.to}#${id}`,
   })),
   deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
+  latestDeployments: defineSchema('LATESTDEPLOYMENTS', LatestDeployments),
   trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   quotaUse: defineSchema('QUOTAUSE', QuotaUse),

@@ -1,41 +1,13 @@
 // The contract of the Git port. Gitea is real, and GitHub and GitLab are stand-ins.
-import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { gitHosts } from '../../../../src/adapters/git/hosts.ts';
 import { GitProvider } from '../../../../src/contracts/gitops/repository.ts';
 import { unpackArchive } from '../../../../src/core/planning/gitops/proof/unpack.ts';
 import type { GitRepository } from '../../../../src/core/platform/ports/git.ts';
-import { startGitea } from '../../../../tools/node/gitea.ts';
-import { type Files, startGitHost, token, writeFiles } from '../../../support/fakes/git-host.ts';
-
-interface Host {
-  url: string;
-  token: string;
-  push(files: Files, message?: string): Promise<string> | string;
-  /** Creates a branch or a tag. */
-  setRef(ref: string, commit: string): unknown;
-  merge(number: number): unknown;
-}
+import { type Host, startHost } from '../../../support/fakes/git-providers.ts';
 
 const cleanups = new AsyncDisposableStack();
 afterAll(() => cleanups.disposeAsync());
-
-async function startHost(provider: GitProvider): Promise<Host> {
-  if (provider === 'gitea') {
-    const directory = cleanups.adopt(writeFiles({}), (path) => rmSync(path, { recursive: true, maxRetries: 3 }));
-    const repository = await cleanups.use(await startGitea(directory)).createRepository('deploy');
-    return { ...repository, setRef: (ref, commit) => repository.git('push', 'origin', `${commit}:${ref}`) };
-  }
-  const { url, commit, git, merge, pulls, stop } = await startGitHost('deploy', { 'README.md': '' });
-  cleanups.defer(stop);
-  return {
-    url,
-    token,
-    push: commit,
-    setRef: (ref, sha) => git('update-ref', ref, sha),
-    merge: (number) => pulls.filter((pull) => pull.number === number).map(merge),
-  };
-}
 
 describe.each(GitProvider.options)('%s', (provider) => {
   const [values, odd] = ['app/values.yaml', 'app/conf/a b#ü+.txt'];
@@ -43,7 +15,7 @@ describe.each(GitProvider.options)('%s', (provider) => {
   let git: GitRepository;
   let [first, second, third] = ['', '', ''];
   beforeAll(async () => {
-    host = await startHost(provider);
+    host = await startHost(provider, cleanups);
     first = await host.push({ [values]: 'a: 1\n', [odd]: 'größe\r\n', 'app/conf/empty': '' });
     second = await host.push({ [values]: 'a: 2\n', added: 'new' }, 'Raise a\n\nThe reason.');
     third = await host.push({ added: 'newer' });

@@ -158,6 +158,7 @@ function getResourceName(resource: unknown): string {
     [/:secret:mendgate\/links-\?{6}$/, 'Secrets link-key'],
     [/:secret:mendgate\/redaction-\?{6}$/, 'Secrets redaction'],
     [/:secret:mendgate\/repository-\*$/, 'Secrets repositories'],
+    [/:secret:mendgate\/repository-read-\*$/, 'Secrets read-tokens'],
     [/:secret:mendgate\/credentials\/default\/\*$/, 'CredentialValues'],
     [/:secret:mendgate\/source-credentials\/default\/\*$/, 'SourceCredentials'],
     [/:secret:mendgate\/credential-stores-\?{6}$/, 'CredentialStoreConfig'],
@@ -281,7 +282,7 @@ test('only log delivery and the reads of alarms apply to all resources', () => {
 
 describe('clusters', () => {
   // privilege-isolation.test.ts checks the access to other targets.
-  const otherTargets = /^(Credential|TaggedSecrets|TargetRoles|Secrets repositories)/;
+  const otherTargets = /^(Credential|TaggedSecrets|TargetRoles|Secrets (repositories|read-tokens))/;
   const getClusterStatements = (source: Template, id: string) =>
     getStatements(source, id)
       .map((item) => ({

@@ -4,7 +4,7 @@ import { type FunctionId, functionIds, getFunctionPorts } from '../../../../lib/
 import { encryptionContextKey } from '../../../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../../../src/contracts/alerts/webhook.ts';
 import { keepActiveEvent } from '../../../../src/contracts/deployment/keep-active.ts';
-import { repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
+import { readTokenSecretPrefix, repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
 import { dataFormatKey } from '../../../../src/contracts/store/data-format.ts';
 import { linkSecretName } from '../../../../src/core/approvals/link.ts';
 import type { Key } from '../../../../src/core/platform/ports/storage.ts';
@@ -260,6 +260,18 @@ describe('secrets', () => {
   test('only planning and execution read repository tokens', () => {
     const name = `${repositorySecretPrefix}0a1b`;
     expect(secretReaders(name)).toEqual(['diagnosis-api', 'cluster-reader', 'executor']);
+    expect(allowedFunctions('secretsmanager:PutSecretValue', secretArn(name))).toEqual(['repository-admin-api']);
+  });
+
+  test("the LLM functions also read a repository's read-only token", () => {
+    const name = `${readTokenSecretPrefix}0a1b`;
+    expect(secretReaders(name)).toEqual([
+      'diagnosis-api',
+      'cluster-reader',
+      'llm-investigator',
+      'llm-worker',
+      'executor',
+    ]);
     expect(allowedFunctions('secretsmanager:PutSecretValue', secretArn(name))).toEqual(['repository-admin-api']);
   });
 

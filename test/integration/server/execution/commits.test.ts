@@ -1,19 +1,22 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
-import { startGitHost, token } from '../../../support/fakes/git-host.ts';
-import { readAgentInput } from '../../../support/llm/agent-script.ts';
+import { readToken, startGitHost, token } from '../../../support/fakes/git-host.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
-import { startTestServer } from '../../../support/server/http.ts';
+import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';
+import { administer } from '../../../support/server/tenancy.ts';
 
-test('the incident and the model get the commits of a bad release, and the model does not get the token', async () => {
-  const host = await startGitHost('cart', { 'README.md': '' });
+/** The demo releases version 1.5.0 of cart after 1.4.2. */
+async function setUp(name: string) {
+  const host = await startGitHost(name, { 'cart/prices.py': 'PRELOAD = False\n' });
   onTestFinished(host.stop);
-  host.git('tag', 'v1.4.2');
-  host.git('tag', 'v1.5.0', host.commit({}, 'Load the price list at startup'));
-  const inputs: unknown[] = [];
-  const model = await startScriptedServer((request) => {
-    inputs.push(readAgentInput(request));
+  const good = host.getHead('main');
+  host.commit({ 'billing/rates.py': 'RATE = 2\n' }, 'Raise the rate');
+  const bad = host.commit({ 'cart/prices.py': 'PRELOAD = True\n' }, 'Load the price list at startup');
+  const requests: unknown[] = [];
+  const model = await startScriptedServer(({ body }) => {
+    requests.push(body);
     return { status: 400 };
   });
   onTestFinished(model.close);
@@ -25,12 +28,84 @@ test('the incident and the model get the commits of a bad release, and the model
       site: { getConfig: () => ({ ...ports.site.getConfig(), llm: true }) },
     }),
   });
-  const body = { provider: 'github', url: host.url, token };
-  await server.send('POST', '/api/v1/repositories/cart', { as: 'owner', body });
-  await server.openApprovalRequest();
-  expect((await getDetails(server)).changes?.commits).toMatchObject([
-    { from: 'v1.4.2', to: 'v1.5.0', wasHealthy: true, commits: [{ subject: 'Load the price list at startup' }] },
-  ]);
-  expect(JSON.stringify(inputs)).toContain('Load the price list at startup');
-  expect(JSON.stringify(inputs)).not.toContain(token);
+  const connect = (fields: object) =>
+    server.send('POST', `/api/v1/repositories/${name}`, {
+      as: 'owner',
+      body: { provider: 'github', url: host.url, ...fields },
+    });
+  const report = (fields: object) =>
+    server.send('POST', '/api/v1/deployments', {
+      as: 'owner',
+      body: { namespace: 'shop', workload: 'cart', version: 'v', ...fields },
+    });
+  async function investigate() {
+    await server.openApprovalRequest();
+    return { ranges: (await getDetails(server)).changes?.commits, sent: JSON.stringify(requests) };
+  }
+  async function addProjects() {
+    await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: [{ cluster: 'demo', namespace: 'shop' }] });
+    await administer(server, 'POST', '/projects', { id: 'BILLING' });
+  }
+  return { host, good, bad, server, connect, report, investigate, addProjects };
+}
+
+test('a repository for pull requests lists the commits of a release, and the model gets neither code nor token', async () => {
+  const { host, good, bad, connect, investigate } = await setUp('cart');
+  host.git('tag', 'v1.4.2', good);
+  host.git('tag', 'v1.5.0', bad);
+  await connect({ token });
+  const { ranges, sent } = await investigate();
+  expect(ranges).toMatchObject([{ from: 'v1.4.2', to: 'v1.5.0', wasHealthy: true, commits: [{ sha: bad }, {}] }]);
+  expect(sent).toContain('Load the price list at startup');
+  for (const text of [token, 'prices.py', 'PRELOAD', 'Reads source code']) expect(sent).not.toContain(text);
+});
+
+test('the incident lists the opened commits between two reports, and the first request has their diff', async () => {
+  const { host, good, bad, connect, report, investigate, addProjects } = await setUp('mono');
+  await addProjects();
+  await connect({ reading: { token: readToken, projects: ['SHOP'], paths: ['cart'] } });
+  const repository = `${host.url.replace('//', '//ci:job-credential@')}.git`;
+  await report({ repository, commit: good });
+  for (const _attempt of [1, 2])
+    expect(JSON.stringify((await report({ repository, commit: bad })).body)).not.toContain('job-credential');
+  const { ranges, sent } = await investigate();
+  expect(ranges).toMatchObject([{ repository: host.url, from: good, to: bad, commits: [{ sha: bad }] }]);
+  for (const text of ['cart/prices.py', '+PRELOAD = True', 'Reads source code']) expect(sent).toContain(text);
+  for (const text of [readToken, 'Raise the rate', 'rates.py']) expect(sent).not.toContain(text);
+});
+
+test('the first report of a workload lists its own commit', async () => {
+  const { bad, connect, report, investigate } = await setUp('mono');
+  await connect({ reading: { token: readToken } });
+  await report({ repository: 'mono', commit: bad.slice(0, 7) });
+  const { ranges, sent } = await investigate();
+  expect(ranges).toMatchObject([{ commits: [{ sha: bad }], gap: expect.stringContaining('No earlier deployment') }]);
+  expect(sent).toContain('+PRELOAD = True');
+});
+
+test.each([[['BILLING']], [[]]])('a report does not reach a repository that is opened to %j', async (projects) => {
+  const { good, bad, server, connect, report, investigate, addProjects } = await setUp('mono');
+  await addProjects();
+  await connect({ token, reading: { token: readToken, projects } });
+  for (const commit of [good, bad]) await report({ repository: 'mono', commit });
+  await report({ workload: 'web', repository: 'https://example.com/acme/web', commit: bad });
+  const { ranges, sent } = await investigate();
+  expect(ranges).toMatchObject([{ commits: [], gap: expect.stringContaining('until an owner opens') }]);
+  expect(sent).not.toContain('price list');
+  expect(await administer(server, 'GET', '/repositories')).toMatchObject({ items: [{ id: 'mono' }] });
+});
+
+test('each use of a repository has its own token, and is kept until it is removed', async () => {
+  const { connect, report } = await setUp('cart');
+  expectProblem(await connect({}), 400, 'InvalidInput');
+  expect((await connect({ token })).body).not.toHaveProperty('reading');
+  for (const reading of [{}, { token: readToken, projects: ['NONE'] }, { token: readToken, paths: ['../a'] }])
+    expectProblem(await connect({ reading }), 400, 'InvalidInput');
+  await connect({ reading: { token: readToken, paths: ['cart'] } });
+  expect((await connect({ token: null })).body).toMatchObject({ isReadOnly: true, reading: { paths: ['cart'] } });
+  expectProblem(await connect({ reading: null }), 400, 'InvalidInput');
+  await connect({ token, reading: null });
+  expectProblem(await connect({ reading: {} }), 400, 'InvalidInput');
+  for (const fields of [{ commit: '../user' }, { repository: 'a b' }, { token }])
+    expectProblem(await report(fields), 400, 'InvalidInput');
 });

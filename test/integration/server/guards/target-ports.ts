@@ -51,6 +51,7 @@ export const targetPorts = {
     writes: ['pushBranch', 'deleteBranch', 'openPullRequest', 'closePullRequest'],
     reads: [
       'describe',
+      'canWrite',
       'getHead',
       'listDirectory',
       'readFile',

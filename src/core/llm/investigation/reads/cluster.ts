@@ -1,7 +1,6 @@
 // The part of the first request that is about a cluster: its signals, what changed and ran, and the state of its workloads.
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
 import type { Change } from '../../../../contracts/changes/change.ts';
-import { formatCommitRange } from '../../../../contracts/changes/commits.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
@@ -21,11 +20,11 @@ import { type Section, toSection, withShare } from '../budget.ts';
 import { renderEvents, renderPods, renderReplicas } from '../render.ts';
 import { describeAddresses } from './addresses.ts';
 import { renderTimeline, sortByTime, splitInstalled } from './changes.ts';
+import { describeCode } from './code.ts';
 import { describeDatabases } from './databases.ts';
 import { type Focus, findFocus } from './focus.ts';
 import { listOnsets, readOnset } from './onset.ts';
 import { createScopedReader, limitRecord, listFocusNamespaces, type ToolContext } from './reader.ts';
-import { isResourceInScope, type ReadScope } from './scope.ts';
 import { listSignals, MetricType, renderSignals } from './signals.ts';
 import { describeSurroundings, type Leads } from './surroundings.ts';
 
@@ -49,7 +48,11 @@ export async function describeCluster(
   const onsets = listOnsets(subject.diagnosis, alertedAt);
   const focus = findFocus(cluster, subject, alertedAt);
   const changes = describeChanges(cluster, namespaces, focus);
-  const [elsewhere, databases] = await Promise.all([readOnset(reader, onsets), describeDatabases(reader, cluster)]);
+  const [elsewhere, databases, code] = await Promise.all([
+    readOnset(reader, onsets),
+    describeDatabases(reader, cluster),
+    describeCode(context),
+  ]);
   const { first, essential, further } = await describeSurroundings(reader, cluster, focus, {
     symptoms: [symptoms, ...changes.lines].join('\n'),
     notes,
@@ -75,11 +78,11 @@ export async function describeCluster(
       ...first,
       ...withShare(databases, 1500),
       ...withShare(describeAddresses(context, cluster, workloads), 400),
+      ...code,
     ],
     essential: [
       ...essential,
       ...signals.abnormal,
-      ...describeCommits(record, subject.scope),
       ...timed('workload status', status.workloads, 300),
       ...timed('pod status', status.pods, 400),
       ...timed('warning events', status.current, 500),
@@ -99,16 +102,6 @@ const omitDate = (today: Instant) => (line: string) =>
   line.replace(/(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.\d+)?Z/g, (time, date: string, clock: string) =>
     today.startsWith(date) ? clock : time,
   );
-
-/** Anyone who can commit writes these lines, so they are only context. */
-const describeCommits = ({ commits = [] }: ClusterStateRecord, scope: ReadScope): Section[] =>
-  commits
-    .filter(({ workload }) => isResourceInScope(scope, workload))
-    .slice(0, 3)
-    .flatMap((range) => {
-      const from = `commits of ${toTargetKey(range.workload)} in ${range.repository}`;
-      return toSection('context', from, formatCommitRange(range), { share: 600 });
-    });
 
 function describeSignals(record: ClusterStateRecord): { abnormal: Section[]; available: Section[] } {
   const abnormal = MetricType.options.flatMap((type) => {

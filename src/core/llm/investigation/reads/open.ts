@@ -15,6 +15,7 @@ import { listEntries } from '../../../diagnosis/aws/links.ts';
 import { attachHistory } from '../../../evidence/history/evidence.ts';
 import { maySendLogs } from '../../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../../knowledge/retrieval/search.ts';
+import { type CodePorts, openCodeReaders } from '../../../planning/gitops/code/reader.ts';
 import { selectRuleFindings } from '../../../planning/opinions.ts';
 import { listConnections } from '../../../platform/access/connections/connections.ts';
 import { openIncidentSources } from '../../../platform/access/evidence-sources/scan-budget.ts';
@@ -86,7 +87,7 @@ type ReadPorts = Pick<Ports, 'store' | 'settings' | 'clock' | 'clusters' | 'aws'
  * @throws MendgateError as {@link loadSubject} does, or if the cluster or account cannot be opened.
  */
 export async function openReadContext(
-  ports: SearchPorts & ReadPorts,
+  ports: SearchPorts & ReadPorts & CodePorts,
   incident: Incident,
   clusterState: ClusterStateRecord,
   user?: Principal,
@@ -95,10 +96,10 @@ export async function openReadContext(
   const excludeSamples = context.cluster === undefined || incident.cluster !== simulatedClusterId;
   const search = (text: string) =>
     searchKnowledge(ports, incident.tenant, { text, profile: 'planning', excludeSamples });
-  return { ...context, search };
+  return { ...context, search, code: await openCodeReaders(ports, incident) };
 }
 
-/** Like {@link openReadContext}, without the knowledge base. */
+/** Like {@link openReadContext}, without the knowledge base and the repositories. */
 export async function openClients(
   ports: ReadPorts,
   incident: Incident,

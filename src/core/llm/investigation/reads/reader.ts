@@ -22,6 +22,7 @@ import {
   toGapReason,
 } from '../../../diagnosis/collect/run-queries.ts';
 import type { LogQuery } from '../../../evidence/types.ts';
+import type { CodeReader } from '../../../planning/gitops/code/reader.ts';
 import type { Cluster, ListSelector, LogPeriod, ResourceType } from '../../../platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../platform/ports/evidence-sources.ts';
 import type { Clock } from '../../../platform/ports/time.ts';
@@ -43,6 +44,8 @@ export interface ToolContext {
   aws?: AwsScope | undefined;
   /** The evidence sources that apply to the incident. */
   sources?: readonly EvidenceClient[] | undefined;
+  /** The repositories that are opened to the incident. Undefined if the tenant has opened none to anyone. */
+  code?: readonly CodeReader[] | undefined;
   /** Audits a call of a source's tool before it is made. Omitted if there is no incident. */
   recordToolCall?(call: SourceToolCall): Promise<void>;
   settings: DiagnosisSettings;

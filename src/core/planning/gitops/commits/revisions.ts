@@ -1,4 +1,6 @@
-import { addSeconds, type Instant, parseInstant } from '../../../../contracts/common/time.ts';
+import { isReportOf } from '../../../../contracts/changes/commits.ts';
+import type { DeployedRelease } from '../../../../contracts/changes/history.ts';
+import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseImage } from '../../../../contracts/kubernetes/image.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
@@ -18,16 +20,19 @@ import {
   listReferenced,
 } from '../objects.ts';
 
-/** Two Git revisions of a workload. All of it comes from the cluster and is untrusted. */
+/** Two Git revisions of a workload. All of it comes from the cluster or a pipeline, and is untrusted. */
 export interface RevisionPair {
   basis: string;
-  from: string;
+  from: string | undefined;
   to: string;
   wasHealthy: boolean;
   /** The repository, if the cluster names it. */
   url?: string | undefined;
-  /** Otherwise the image, without its tag. */
+  /** Otherwise what the repository is probably named after: the image without its tag, or the workload. */
   image?: string | undefined;
+  /** The repository, if a report names it: its name, or its host and path. */
+  reported?: string | undefined;
+  reportedAt?: Instant;
   /** Set if Argo CD or Flux deploys the repository to the workload's namespace. */
   isDeployed?: boolean;
 }
@@ -91,6 +96,37 @@ export function findSourceRevisions(cluster: ClusterState, view: WorkloadView): 
     wasHealthy,
     ...(index === 0 && { url }),
   }));
+}
+
+/**
+ * Finds the revisions that a pipeline has reported, from before the first rollout that may be bad to the latest.
+ *
+ * @param releases - Newest first.
+ */
+export function findReportedRevisions(
+  releases: readonly DeployedRelease[],
+  view: WorkloadView,
+  now: Instant,
+): RevisionPair[] {
+  const [latest] = releases;
+  const { since, wasHealthy = false } = findRelease(view, now) ?? {};
+  const getDistance = ({ at }: DeployedRelease) => Math.abs(secondsBetween(at, since ?? at));
+  const [first] = releases
+    .slice(0, -1)
+    .filter(({ at }) => isReportOf(at, since))
+    .toSorted((a, b) => getDistance(a) - getDistance(b));
+  if (latest === undefined || (first === undefined && latest.at < addSeconds(now, -recentSeconds))) return [];
+  return [
+    {
+      basis: 'deployment reports',
+      from: releases[releases.indexOf(first ?? latest) + 1]?.revision,
+      to: latest.revision,
+      wasHealthy: wasHealthy && first !== undefined,
+      reported: latest.repository,
+      reportedAt: latest.at,
+      image: view.name,
+    },
+  ];
 }
 
 /** A revision that was applied, and when. */

@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
+import { identifyRepository } from '../../../../contracts/gitops/repository.ts';
 import type { FileTree, GitRepository, RenderSession } from '../../../platform/ports/git.ts';
-import { identifyRepository } from '../repositories.ts';
 import { downloadChart, requireBody } from './charts.ts';
 import type { ProofContext } from './prove.ts';
 import { cannotRender, memoize, type RenderContext } from './tree.ts';

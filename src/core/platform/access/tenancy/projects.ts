@@ -44,7 +44,11 @@ export function assertTenantWide(caller: User, action: string): void {
  *
  * @throws MendgateError `InvalidInput` if one does not exist or the caller cannot access it.
  */
-export async function assertProjects(store: Reader, caller: User, ids: readonly string[] = []): Promise<void> {
+export async function assertProjects(
+  store: Reader,
+  caller: Pick<User, 'tenant' | 'roles' | 'projects'>,
+  ids: readonly string[] = [],
+): Promise<void> {
   if (ids.length === 0) return;
   const known = (await listProjects(store, caller.tenant))
     .map(({ id }) => id)

@@ -6,10 +6,13 @@ import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { listCommitRanges } from '../../../../../src/core/planning/gitops/commits/list-commits.ts';
 import { connectRepository } from '../../../../../src/core/planning/gitops/repositories.ts';
+import { keys } from '../../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../../src/core/platform/store/schemas.ts';
 import { ago, clusterRecord, container, deployment, template } from '../../../../support/builders/objects.ts';
 import { type GitHost, startGitHost, token } from '../../../../support/fakes/git-host.ts';
 import { createTestServer, tenant } from '../../../../support/server/test-server.ts';
 
+const owner = { tenant, id: 'owner', roles: ['owner' as const] };
 let host: GitHost;
 let [good, middle, bad] = ['', '', ''];
 beforeAll(async () => {
@@ -43,6 +46,8 @@ interface Release {
   templates?: Record<string, unknown>[];
   labels?: Record<string, string>;
   objects?: KubeObject[];
+  /** The commits that a pipeline has reported, newest first, with their age in seconds. */
+  reports?: [string, number][];
   project?: string;
   mappings?: Repository['mappings'];
 }
@@ -51,7 +56,15 @@ async function list(provider: Repository['provider'], release: Release, git = gi
   const { templates = [image('same'), image('same')], labels, objects = [], project, mappings = [] } = release;
   const { ports } = await createTestServer();
   const request = { provider, url: host.url, token, mappings };
-  const repositories = [await connectRepository(ports, { tenant, id: 'owner' }, 'cart', request)];
+  const repositories = [await connectRepository(ports, owner, 'cart', request)];
+  const items = (release.reports ?? []).map(([revision, age]) => ({
+    workload: 'cart',
+    revision,
+    at: new Date(ago(age)).toISOString(),
+  }));
+  await ports.store.write([
+    createItem(schemas.latestDeployments, keys.latestDeployments(tenant, 'prod', 'shop'), { items }),
+  ]);
   const revisions = templates.map((item, index) => ({
     number: index + 1,
     template: item,
@@ -62,7 +75,7 @@ async function list(provider: Repository['provider'], release: Release, git = gi
   const reader = { findGitOpsObjects: async (kind: string) => objects.filter((object) => object.kind === kind) };
   const state = createClusterState(clusterRecord([workload, ...replicaSets]));
   return listCommitRanges(
-    { ports: { ...ports, git }, repositories, reader, state, cluster: 'prod', project },
+    { ports: { ...ports, git }, tenant, repositories, reader, state, cluster: 'prod', project },
     workload,
   );
 }
@@ -93,6 +106,21 @@ const releases: Record<string, () => Release> = {
   }),
   'commits in the tags of an image with another name': () => ({
     templates: [image(`main-${good}`, 'web'), image(`v2-3-g${bad}@sha256:0a`, 'web')],
+  }),
+  'reports, across a release that also failed': () => ({
+    templates: ['a', 'b', 'c'].map((tag) => image(tag, 'web')),
+    reports: [
+      [bad, 460],
+      [middle, 910],
+      [good, 90 * 86_400],
+    ],
+  }),
+  'reports and tags of the same release': () => ({
+    templates: [image('1.4.0'), image('1.5.0')],
+    reports: [
+      [bad, 910],
+      [good, 9010],
+    ],
   }),
   annotations: () => ({ templates: [annotated(good), annotated(bad)] }),
   'Argo CD': () => ({ labels: argo, objects: [application('shop')] }),
@@ -150,6 +178,15 @@ test.each<[string, () => Release]>([
     'a repository that is not connected',
     () => ({ templates: [good, bad].map((sha) => annotated(sha, 'https://example.com/acme/cart')) }),
   ],
+  [
+    'the reports of an old release',
+    () => ({
+      reports: [
+        [bad, 2 * 86_400],
+        [good, 3 * 86_400],
+      ],
+    }),
+  ],
   ['a revision that is a path', () => ({ templates: [annotated(good), annotated('../../../user')] })],
   ["the annotations of a project's workload", () => ({ templates: [annotated(good), annotated(bad)], project: 'web' })],
   ["another project's Application", () => ({ labels: argo, objects: [application('billing')], project: 'web' })],
@@ -166,7 +203,7 @@ test('a project sees the repositories that are mapped or deployed to its namespa
 test('a repository keeps its mappings when it is connected again, and takes none that leaves it', async () => {
   const { ports } = await createTestServer();
   const connect = (mappings?: Repository['mappings']) =>
-    connectRepository(ports, { tenant, id: 'owner' }, 'cart', { provider: 'gitlab', url: host.url, token, mappings });
+    connectRepository(ports, owner, 'cart', { provider: 'gitlab', url: host.url, token, mappings });
   const mapping = { cluster: 'prod', namespace: 'shop', path: 'shop' };
   await connect([mapping]);
   await expect(connect([{ ...mapping, path: '../../etc' }])).rejects.toThrow('outside the repository');

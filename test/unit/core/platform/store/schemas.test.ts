@@ -185,6 +185,7 @@ async function collectHistoryItems(): Promise<Item[]> {
       contributors: [],
     }),
     createItem(schemas.trackedProblems, keys.trackedProblems('default', 'prod'), { items: [] }),
+    createItem(schemas.latestDeployments, keys.latestDeployments('default', 'prod', 'shop'), { items: [] }),
     createItem(schemas.deploymentUsage, keys.deploymentUsage('default', 'prod'), {
       day: '2026-03-01',
       counts: { shop: 1 },
