@@ -34,6 +34,7 @@ import { type Lifetime, lifetimes } from '../src/core/incidents/retention/lifeti
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
 import { renderChartRules } from './chart-rules.ts';
+import { renderDatabaseReference } from './database-reference.ts';
 import { describedElsewhere, listSettingFields } from './settings-reference.ts';
 
 const root = dirname(import.meta.dirname);
@@ -241,6 +242,7 @@ const documents: Readonly<Record<string, () => string>> = {
   'docs/reference/http-api.md': renderHttpReference,
   'docs/reference/catalog.md': renderCatalog,
   'docs/reference/incidents.md': () => replaceGenerated('docs/reference/incidents.md', renderLifecycle()),
+  'docs/reference/databases.md': () => replaceGenerated('docs/reference/databases.md', renderDatabaseReference()),
   'docs/reference/lifetimes.md': renderLifetimes,
   'docs/reference/causes.md': renderCauses,
   'docs/reference/policy.md': () =>

@@ -100,6 +100,8 @@ function createClient(
     sampleAlerts: (query) => call(query.budget, (reader) => reader.sampleAlerts(query)),
     searchLogs: (query) => call(query.budget, (reader) => reader.searchLogs(query)),
     readDatabase: (query) => call(query.budget, (reader) => reader.readDatabase(query)),
+    readCatalog: (query) => call(query.budget, (reader) => reader.readCatalog(query)),
+    queryCatalog: (query) => call(query.budget, (reader) => reader.queryCatalog(query)),
     listTools: (query) => call(query.budget, (reader) => reader.listTools(query)),
     callTool: (query) => call(query.budget, (reader) => reader.callTool(query)),
   };

@@ -7,7 +7,7 @@ const rangeSeconds = 300;
 
 /** Implements `EvidenceClient.test`. A read that fails in part fails the test, because it would be an evidence gap. */
 export async function readSample(
-  { read, searchLogs, queryMetrics, readDatabase, listTools, toolNames = [] }: EvidenceClient,
+  { read, searchLogs, queryMetrics, readDatabase, readCatalog, listTools, toolNames = [] }: EvidenceClient,
   testQuery: string | undefined,
   { namespace, at, budget }: Parameters<NonNullable<EvidenceClient['test']>>[0],
 ): Promise<string[]> {
@@ -24,10 +24,13 @@ export async function readSample(
       ({ lines }) => `logs: ${lines.length > 0 ? 'found' : 'none'} in the last 5 minutes`,
     ),
     testQuery && queryMetrics?.({ query: testQuery, range, budget }).then(() => 'queries: answered'),
-    readDatabase?.({ budget }).then((activity) => {
+    readDatabase?.({ budget }).then(async (activity) => {
       if (activity.is === 'full')
         throw new MendgateError('Unavailable', activity.message, 'The server has no free connection. Test it later.');
-      return `sessions: ${activity.sessions.length + activity.omittedSessions}${activity.note ? `. ${activity.note}` : ''}`;
+      const catalog = await readCatalog?.({ databases: [], names: [], budget });
+      const unread = catalog?.unread ?? catalog?.sections.find((section) => section.unread)?.unread;
+      const count = `sessions: ${activity.sessions.length + activity.omittedSessions}`;
+      return [count, unread && `The catalog could not be read: ${unread}`, activity.note].filter(Boolean).join('. ');
     }),
     listTools?.({ budget }).then((tools) => {
       const missing = toolNames.filter((name) => !tools.some((tool) => tool.name === name));

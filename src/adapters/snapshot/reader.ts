@@ -260,10 +260,11 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
 }
 
 /** Returns a source that repeats a recorded read. */
-const toDatabaseSource = ({ result, ...database }: DatabaseRead): EvidenceClient => ({
+const toDatabaseSource = ({ result, catalog, ...database }: DatabaseRead): EvidenceClient => ({
   name: database.engine,
   type: database.engine,
   database,
+  ...(catalog && { readCatalog: async () => catalog }),
   async readDatabase() {
     if (result.is !== 'unknown') return result;
     const { detail } = parseGapReason(result.reason);

@@ -51,6 +51,51 @@ export const ConnectionLimit = z.strictObject({
 });
 export type ConnectionLimit = z.infer<typeof ConnectionLimit>;
 
+/** An object in a database's catalog. */
+const CatalogEntry = z.strictObject({
+  name: z.string(),
+  /** What it belongs or applies to. */
+  table: z.string().optional(),
+  /** Its options or state, such as `BEFORE INSERT` or `NOLOGIN`. */
+  detail: z.string().optional(),
+  /** The code that it runs. */
+  definition: z.string().optional(),
+});
+export type CatalogEntry = z.infer<typeof CatalogEntry>;
+
+/** The objects of one type that can make a client fail. `grants` are those on the relations that logged errors name. */
+const CatalogSection = z.strictObject({
+  type: z.enum([
+    'database',
+    'role',
+    'setting',
+    'grants',
+    'missing grant',
+    'trigger',
+    'rule',
+    'job',
+    'row security',
+    'index',
+    'sequence',
+  ]),
+  /** How many there are, up to 100. `entries` has the first few. */
+  count: z.number(),
+  entries: z.array(CatalogEntry),
+  /** Why it could not be read. */
+  unread: z.string().optional(),
+});
+export type CatalogSection = z.infer<typeof CatalogSection>;
+
+/** What matters most in a catalog. */
+const CatalogSummary = z.strictObject({
+  /** The database that was read, for PostgreSQL. */
+  database: z.string().optional(),
+  sections: z.array(CatalogSection),
+  /** Why the remaining sections are missing. */
+  unread: z.string().optional(),
+});
+export type CatalogSummary = z.infer<typeof CatalogSummary>;
+
 /** What a server was doing. It is `full` if it refused the read because it had no free connection. */
 export const DatabaseActivity = z.discriminatedUnion('is', [
   z.strictObject({
@@ -63,7 +108,7 @@ export const DatabaseActivity = z.discriminatedUnion('is', [
     omittedSessions: z.number(),
     /** Why the server refuses all writes, or false if it accepts them. */
     readOnly: z.union([z.string(), z.literal(false)]).optional(),
-    /** Numeric and boolean settings as `name=value`, with the user or database if they apply to only one. */
+    /** Numeric and boolean settings as `name=value`. */
     settings: z.array(z.string()).optional(),
     /** What the server cannot show, and how to change that. */
     note: z.string().optional(),
@@ -88,6 +133,8 @@ export const DatabaseRead = z.strictObject({
       answeredAt: Instant.optional(),
     }),
   ]),
+  /** Absent if the server was slow, or if the catalog may have other projects' objects. */
+  catalog: CatalogSummary.optional(),
 });
 export type DatabaseRead = z.infer<typeof DatabaseRead>;
 

@@ -120,9 +120,9 @@ describe.each([
     grant: 'GRANT pg_read_all_stats TO ungranted',
     lock: 'BEGIN; LOCK orders',
     configure: {
-      apply: "ALTER ROLE app SET statement_timeout = '1ms'; ALTER DATABASE shop SET default_transaction_read_only = on",
-      undo: 'BEGIN READ WRITE; ALTER ROLE app RESET ALL; ALTER DATABASE shop RESET ALL; COMMIT',
-      shown: 'statement_timeout=1ms for user app',
+      apply: 'ALTER DATABASE shop SET default_transaction_read_only = on',
+      undo: 'BEGIN READ WRITE; ALTER DATABASE shop RESET ALL; COMMIT',
+      shown: 'default_transaction_read_only=on',
     },
     wait: /a lock held by .*AccessShareLock on public.orders in shop\/db/,
   },

@@ -57,10 +57,14 @@ type SessionRow = z.infer<typeof SessionRow>;
 
 type Activity = Extract<DatabaseActivity, { is: 'read' }>;
 
-/** One attempt to read a server. */
-export interface Reading {
+/** One attempt to connect to a server. Its connections end with the call. */
+export interface Attempt {
   username: string;
   call: Call;
+}
+
+/** One attempt to read what a server is doing. */
+interface Reading extends Attempt {
   /** The server's own time limit for each statement, so that one slow statement leaves time for the others. */
   statementSeconds: number;
   /** Reads a part that the sessions are useful without. If that fails, the result says so, and this returns undefined. */
@@ -71,31 +75,30 @@ export interface Reading {
  * Runs one read within its limits of time and size, and closes its connection. It is repeated only if no connection
  * could be made, or if the server has no free one.
  *
- * @param read - Calls `call.markSent` once the server has accepted the connection.
+ * @param task - What the server is asked to do, for an error.
+ * @param read - Calls `call.markSent` once the server has accepted the connection, and ends when the call is stopped.
  */
-export async function runRead(
+export async function runAttempts<T>(
   { readCredential, signal }: SourceContext,
   { seconds }: SignalBudget,
-  read: (reading: Reading) => Promise<Activity>,
-): Promise<DatabaseActivity> {
+  task: string,
+  read: (attempt: Attempt) => Promise<T>,
+): Promise<T | Extract<DatabaseActivity, { is: 'full' }>> {
   const startedAt = performance.now();
   const getElapsedSeconds = () => (performance.now() - startedAt) / 1000;
   const [, username, password] = /^([^:]+):(.*)$/.exec((await readCredential?.()) ?? '') ?? [];
   if (username === undefined || password === undefined)
     throw new MendgateError('Unauthorized', 'it has no user and password', 'Give it the credential USER:PASSWORD.');
-  const statementSeconds = Math.ceil(seconds / 2);
   for (let attempt = 1; ; attempt++) {
     signal.throwIfAborted();
-    const waitedSeconds = getElapsedSeconds();
-    const call = new Call({ readOnly: true, timeoutSeconds: seconds - waitedSeconds, maxOutputBytes }, systemResolver);
+    const timeoutSeconds = seconds - getElapsedSeconds();
+    const call = new Call({ readOnly: true, timeoutSeconds, maxOutputBytes }, systemResolver);
     call.secret = { type: 'password', password };
     try {
-      const activity = await readParts({ username, call, statementSeconds }, read);
-      const answerSeconds = Math.round(getElapsedSeconds() - waitedSeconds);
-      return { ...activity, ...(answerSeconds >= slowSeconds && { slowSeconds: answerSeconds }) };
+      return await read({ username, call });
     } catch (error) {
       if (isConnectError(error) && attempt < connectAttempts && getElapsedSeconds() < seconds / 2) continue;
-      if (!isServerFull(error)) throw explainFailure(error, call, Math.round(getElapsedSeconds()));
+      if (!isServerFull(error)) throw explainFailure(error, call, task, Math.round(getElapsedSeconds()));
       if (attempt >= whileFull.attempts || getElapsedSeconds() > seconds / 2)
         return { is: 'full', message: normalizeLine(error.message, 200) };
     } finally {
@@ -104,6 +107,19 @@ export async function runRead(
     await setTimeout(whileFull.pauseMs, undefined, { signal });
   }
 }
+
+/** Reads what a server is doing, and notes if it was slow to answer. See {@link runAttempts}. */
+export const runRead = (
+  context: SourceContext,
+  budget: SignalBudget,
+  read: (reading: Reading) => Promise<Activity>,
+): Promise<DatabaseActivity> =>
+  runAttempts(context, budget, 'list its sessions', async (attempt) => {
+    const startedAt = performance.now();
+    const activity = await readParts({ ...attempt, statementSeconds: Math.ceil(budget.seconds / 2) }, read);
+    const seconds = Math.round((performance.now() - startedAt) / 1000);
+    return { ...activity, ...(seconds >= slowSeconds && { slowSeconds: seconds }) };
+  });
 
 /** Once an optional part has been started, the sessions have been read, so the end of the call no longer fails the read. */
 async function readParts(reading: Omit<Reading, 'readPart'>, read: (reading: Reading) => Promise<Activity>) {
@@ -130,7 +146,7 @@ async function readParts(reading: Omit<Reading, 'readPart'>, read: (reading: Rea
 }
 
 /** The call's own time limit, PostgreSQL's limits for statements and locks, and those of MySQL and MariaDB. */
-function isTimeout(error: unknown): boolean {
+export function isTimeout(error: unknown): boolean {
   const { code = '', errno = 0 } = error as { code?: string; errno?: number };
   if (error instanceof LimitError) return error.message.startsWith('timed out');
   return ['57014', '55P03'].includes(code) || [1205, 1969, 3024].includes(errno);
@@ -143,7 +159,7 @@ const isConnectError = (error: unknown): boolean =>
   (getFirstError(error) as { syscall?: string }).syscall === 'connect';
 
 /** How far a read got says whether the server is down, unreachable or overloaded. */
-function explainFailure(error: unknown, { isSent }: Call, seconds: number): unknown {
+function explainFailure(error: unknown, { isSent }: Call, task: string, seconds: number): unknown {
   const cause = getFirstError(error);
   if ((cause as { code?: string }).code === 'ECONNREFUSED')
     return new MendgateError(
@@ -153,7 +169,7 @@ function explainFailure(error: unknown, { isSent }: Call, seconds: number): unkn
     );
   if (!isTimeout(cause)) return cause;
   const [problem, hint] = isSent
-    ? ['accepted a connection, but did not list its sessions', 'It is probably overloaded.']
+    ? [`accepted a connection, but did not ${task}`, 'It is probably overloaded.']
     : ['did not accept a connection', 'It is overloaded, or Mendgate cannot reach it.'];
   return new MendgateError('Unavailable', `the server ${problem} within ${seconds} s`, hint);
 }

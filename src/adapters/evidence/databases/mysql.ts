@@ -17,7 +17,8 @@ const Server = z.object({
 /** The variables that refuse or end a client's work. MySQL and MariaDB each lack some, and share no list of defaults. */
 const settingsQuery = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'super_read_only', 'innodb_read_only',
   'transaction_read_only', 'tx_read_only', 'offline_mode', 'require_secure_transport', 'max_allowed_packet', 'wait_timeout',
-  'lock_wait_timeout', 'innodb_lock_wait_timeout', 'max_execution_time', 'max_statement_time', 'innodb_buffer_pool_size')`;
+  'lock_wait_timeout', 'innodb_lock_wait_timeout', 'max_execution_time', 'max_statement_time', 'innodb_buffer_pool_size',
+  'event_scheduler')`;
 const Variables = z.array(z.object({ Variable_name: z.string(), Value: z.string() }));
 
 const rowLock = 'a row lock';

@@ -28,17 +28,13 @@ const readOnlyQuery = `
   FROM pg_settings WHERE name = 'default_transaction_read_only'`;
 
 /**
- * Lists what differs from the defaults, and first what applies to one user or database. Strings are left out, because
- * they can hold credentials. `reset_val` is the value without this session's own timeouts.
+ * Lists what differs from the defaults. Strings are left out, because they can hold credentials. `reset_val` is the value
+ * without this session's own timeouts.
  */
 const settingsQuery = `
-  SELECT 0 AS rank, concat(item, ' for user ' || rolname, ' in database ' || datname) AS setting
-  FROM pg_db_role_setting CROSS JOIN unnest(setconfig) AS item JOIN pg_settings ON name = split_part(item, '=', 1)
-    LEFT JOIN pg_roles ON pg_roles.oid = setrole LEFT JOIN pg_database ON pg_database.oid = setdatabase
-  WHERE vartype <> 'string'
-  UNION ALL SELECT CASE WHEN context = 'user' THEN 1 ELSE 2 END, concat(name, '=', reset_val, ' (' || unit || ')')
-  FROM pg_settings WHERE vartype <> 'string' AND reset_val <> boot_val AND source NOT IN ('default', 'override', 'user', 'database user')
-  ORDER BY 1, 2 LIMIT 50`;
+  SELECT concat(name, '=', reset_val, ' (' || unit || ')') AS setting FROM pg_settings
+  WHERE vartype <> 'string' AND reset_val <> boot_val AND source NOT IN ('default', 'override', 'user', 'database user')
+  ORDER BY context <> 'user', name LIMIT 50`;
 
 /** Each call of `pg_blocking_pids` briefly locks the lock manager, so only the longest waits get one. */
 const maxTracedWaits = 50;

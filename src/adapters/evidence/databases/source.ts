@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { databaseAddress, Port } from '../../../contracts/connectors/connection.ts';
 import type { DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
-import { defineEvidenceSource } from '../source.ts';
+import type { EvidenceReader } from '../../../core/platform/ports/evidence-sources.ts';
+import { defineEvidenceSource, type SourceContext } from '../source.ts';
 
 const options = {
   host: databaseAddress.host.describe('The address at which Mendgate reaches the server itself, not a pooler'),
@@ -18,18 +19,44 @@ const options = {
 };
 
 const shared = {
-  description: 'Sessions, locks and connection limits, if the database is on the path of an incident.',
+  description: 'Sessions, locks, limits and the catalog, if the database is on the path of an incident.',
   credential: {
     description: 'USER:PASSWORD of a monitoring user',
     isRequired: true,
     addressOptions: ['host', 'port', 'tls', 'ca'],
   },
-  capabilities: () => ['readDatabase'] as const,
+  capabilities: () => ['readDatabase', 'readCatalog', 'queryCatalog'] as const,
 } as const;
 
-function getDatabase(
-  config: z.infer<z.ZodObject<typeof options>> & { type: DatabaseIdentity['engine'] },
-): DatabaseIdentity {
+const PostgresConfig = z.strictObject({
+  type: z.literal('postgres'),
+  ...options,
+  port: Port.default(5432).describe('The port at `host`'),
+  database: databaseAddress.database
+    .default('postgres')
+    .describe(
+      'The only database whose catalog is read and whose locked tables are named. With `postgres`, any catalog is read',
+    ),
+});
+
+const MysqlConfig = z.strictObject({
+  type: z.literal('mysql'),
+  ...options,
+  port: Port.default(3306).describe('The port at `host`'),
+});
+
+/** The options of a database source. */
+export type DatabaseConfig = z.infer<typeof PostgresConfig | typeof MysqlConfig>;
+
+const openCatalog = (
+  config: DatabaseConfig,
+  context: SourceContext,
+): Pick<EvidenceReader, 'readCatalog' | 'queryCatalog'> => ({
+  readCatalog: async (query) => (await import('./catalog/summary.ts')).readCatalog(config, context, query),
+  queryCatalog: async (query) => (await import('./catalog/query.ts')).queryCatalog(config, context, query),
+});
+
+function getDatabase(config: DatabaseConfig): DatabaseIdentity {
   const [namespace, name] = config.service?.split('/') ?? [];
   const host = (config.clientHost ?? config.host).toLowerCase();
   return { engine: config.type, host, ...(namespace && name && { service: { namespace, name } }) };
@@ -39,16 +66,10 @@ function getDatabase(
 export const postgres = defineEvidenceSource({
   ...shared,
   title: 'PostgreSQL',
-  config: z.strictObject({
-    type: z.literal('postgres'),
-    ...options,
-    port: Port.default(5432).describe('The port at `host`'),
-    database: databaseAddress.database
-      .default('postgres')
-      .describe('The database to connect to. Locked tables are named only in this one'),
-  }),
+  config: PostgresConfig,
   getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
+    ...openCatalog(config, context),
     readDatabase: async ({ budget }) => (await import('./postgres.ts')).readPostgres(config, context, budget),
   }),
 });
@@ -57,13 +78,10 @@ export const postgres = defineEvidenceSource({
 export const mysql = defineEvidenceSource({
   ...shared,
   title: 'MySQL or MariaDB',
-  config: z.strictObject({
-    type: z.literal('mysql'),
-    ...options,
-    port: Port.default(3306).describe('The port at `host`'),
-  }),
+  config: MysqlConfig,
   getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
+    ...openCatalog(config, context),
     readDatabase: async ({ budget }) => (await import('./mysql.ts')).readMysql(config, context, budget),
   }),
 });

@@ -77,25 +77,39 @@ export const groupClients = (cluster: ClusterState, clients: readonly DatabaseCl
     })
     .sort((a, b) => b.connections - a.connections);
 
-/** Describes what was read from a database, most important first. Idle sessions that block nobody are only counted. */
-export function describeDatabase(cluster: ClusterState, { result }: DatabaseRead): string[] {
+/** The head of a lock queue, and the oldest statements, matter more than the catalog. */
+const firstSessions = 2;
+
+/**
+ * Describes what a database is doing, most important first. Idle sessions that block nobody are only counted.
+ *
+ * @param catalog - The lines about its catalog.
+ */
+export function describeDatabase(
+  cluster: ClusterState,
+  { engine, result }: DatabaseRead,
+  catalog: readonly string[],
+): string[] {
   if (result.is === 'unknown') return [result.reason];
   if (result.is === 'full')
     return [`It has no free connection, and refused Mendgate's too, so its clients are unknown: ${result.message}`];
   const { limits, clients, sessions, note, readOnly, settings = [], unread, slowSeconds } = result;
   const isWaiting = sessions.some(({ wait }) => wait);
+  const busy = sessions
+    .filter(({ state, statement }) => state !== 'idle' || statement)
+    .map((item) => describeSession(cluster, item));
   return [
     ...(slowSeconds === undefined ? [] : [`The server took ${formatDuration(slowSeconds)} to answer`]),
     ...(unread === undefined ? [] : [describeUnreadParts(unread)]),
-    ...(readOnly === undefined ? [] : [readOnly ? `It is read-only: ${readOnly}` : 'The server is not read-only']),
+    `The ${engine} server${readOnly === undefined ? ' answered' : readOnly ? ` is read-only: ${readOnly}` : ' is not read-only'}`,
     ...limits.slice(0, 3).map(describeLimit),
     ...groupClients(cluster, clients)
       .slice(0, 5)
       .map(({ text }) => text),
     ...(isWaiting ? (note ? [note] : []) : ['No session waits for a lock']),
+    ...busy.slice(0, firstSessions),
+    ...catalog,
     ...(settings.length > 0 ? [truncateText(`Settings: ${settings.join(', ')}`, 600)] : []),
-    ...sessions
-      .filter(({ state, statement }) => state !== 'idle' || statement)
-      .map((item) => describeSession(cluster, item)),
+    ...busy.slice(firstSessions),
   ];
 }

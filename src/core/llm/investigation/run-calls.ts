@@ -88,7 +88,7 @@ export async function runCalls<Answer>(
     if (!parsed.success) return refuse(call, `Invalid input: ${formatIssues(parsed.error)}`);
     const same = earlier.get(toCallKey(call));
     // A notice may report a failure that has passed.
-    if (same !== undefined && same.type !== 'notice')
+    if (same !== undefined && same.type !== 'notice' && !tool.isVolatile)
       return refuse(call, 'You have already made this call. Read something else or answer.');
     earlier.set(toCallKey(call), { type: 'context' });
     try {

@@ -6,7 +6,7 @@ import type { Json } from '../../../contracts/common/json.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { EksIdentity } from '../../../contracts/deployment/clusters.ts';
-import type { DatabaseActivity, DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
+import type { CatalogSummary, DatabaseActivity, DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
 import type { EvidenceSourceType, StoredSource } from '../../../contracts/diagnosis/evidence-sources.ts';
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
 import type { RequestQueries, SeriesMatch } from '../../../contracts/probes/request-queries.ts';
@@ -115,6 +115,10 @@ export interface EvidenceReader extends SignalSource {
   searchLogs(query: LogSearch): Promise<LogSearchResult>;
   /** Reads sessions, locks and limits over one connection. The literals in statements are already masked. */
   readDatabase(query: { budget: SignalBudget }): Promise<DatabaseActivity>;
+  /** Reads the triggers, jobs, grants and other objects that can make a client fail. A failure is part of the result. */
+  readCatalog(query: CatalogSummaryQuery): Promise<CatalogSummary>;
+  /** Runs an untrusted query, if it reads only the listed parts of the catalog and statistics. */
+  queryCatalog(query: CatalogQuery): Promise<CatalogResult>;
   /** Lists those of `toolNames` that the source has. */
   listTools(query: { budget: SignalBudget }): Promise<ToolSpec[]>;
   callTool(call: ToolCall): Promise<ToolResult>;
@@ -261,6 +265,34 @@ export interface LogSearchResult extends EvidenceResult {
     container?: string | undefined;
   }[];
 }
+
+/** Selects what the summary of a catalog is about. */
+export interface CatalogSummaryQuery {
+  /** The databases that the incident's workloads use. PostgreSQL's source reads the first that it may, or the busiest. */
+  databases: readonly string[];
+  /** The relations and schemas whose grants are wanted. */
+  names: readonly string[];
+  budget: SignalBudget;
+}
+
+/** One `SELECT` of a catalog, in standard SQL. */
+export interface CatalogQuery {
+  sql: string;
+  /** For PostgreSQL. The default is the source's, or else the busiest. */
+  database?: string | undefined;
+  budget: SignalBudget;
+}
+
+/** A column of a result. The literals of a `statement` are already masked, and a `definition` is code that a user wrote. */
+export interface CatalogColumn {
+  name: string;
+  masked?: 'definition' | 'statement' | undefined;
+}
+
+/** The first rows of a query, as text, or sentences that say what is wrong with it and what is allowed. */
+export type CatalogResult =
+  | { is: 'rows'; database?: string | undefined; columns: CatalogColumn[]; rows: (string | null)[][]; isCut: boolean }
+  | { is: 'refused'; reason: string };
 
 /** A call of one of a source's tools. */
 export interface ToolCall {

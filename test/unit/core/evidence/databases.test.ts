@@ -1,11 +1,17 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadSnapshot } from '../../../../src/adapters/snapshot/reader.ts';
 import { writeSnapshot } from '../../../../src/adapters/snapshot/writer.ts';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import type { DatabaseRead, DatabaseSession } from '../../../../src/contracts/diagnosis/databases.ts';
+import {
+  type DatabaseIdentity,
+  type DatabaseRead,
+  type DatabaseSession,
+  formatDatabase,
+} from '../../../../src/contracts/diagnosis/databases.ts';
+import type { Project } from '../../../../src/contracts/tenancy/project.ts';
 import { extractAlertContext } from '../../../../src/core/alerts/labels.ts';
 import { collectForAlerts } from '../../../../src/core/diagnosis/on-demand.ts';
 import { findContention } from '../../../../src/core/evidence/databases/contention.ts';
@@ -13,6 +19,7 @@ import { listDatabaseGaps } from '../../../../src/core/evidence/databases/server
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { collectInitialObservations } from '../../../../src/core/llm/investigation/context.ts';
 import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { activity, addresses, databaseClients, databasePath } from '../../../support/builders/databases.ts';
 import { cluster } from '../../../support/builders/network.ts';
@@ -156,4 +163,51 @@ test('a snapshot keeps its databases, and an alert shows a model only those on i
   expect(overview.find(({ from }) => from === 'database shop/db')?.text).toContain(
     'job/shop/report, active for 4 min: LOCK orders',
   );
+});
+
+describe('the catalog of a database', () => {
+  const external = { engine: 'mysql', host: 'old.rds.example.com' } as const;
+  const entry = (type: 'grants' | 'trigger', name: string, count = 1) => ({
+    type,
+    count,
+    entries: Array.from({ length: Math.min(count, 5) }, () => ({ name, definition: 'SET a = 1; '.repeat(99) })),
+  });
+  const catalog = { sections: [entry('trigger', 'audit', 40), entry('grants', 'invoices')] };
+
+  /** Opens the reads of an incident. The rules have read only the external database. */
+  async function open(identity: DatabaseIdentity, options: Partial<Parameters<typeof openReads>[0]> = {}, rest = {}) {
+    const source: EvidenceClient = {
+      name: 'orders',
+      type: identity.engine,
+      database: identity,
+      readDatabase: async () => activity([]),
+      readCatalog: async () => catalog,
+      queryCatalog: async () => ({ is: 'rows', columns: [{ name: 'a' }], rows: [['a row']], isCut: false }),
+      ...rest,
+    };
+    const reader = createFakeCluster({ fixtures: databaseClients });
+    const { context, run, getOverview } = await openReads({ cluster: reader, at, sources: [source], ...options });
+    if (identity === external)
+      context.subject.clusterState.databases = [{ ...external, result: activity([]), catalog }];
+    const overview = (await getOverview())[`database ${formatDatabase(identity)}`] ?? '';
+    return { overview, read: await run('database'), queried: await run('database', { sql: 'SELECT 1' }) };
+  }
+
+  test('is in the first request, within its share, and without what a log names if logs are withheld', async () => {
+    const { overview } = await open(db);
+    expect(overview).toMatch(/Grants on invoices.*\nTrigger audit.*\nNot shown: more triggers \(37\)/s);
+    expect(overview.length).toBeLessThan(1400);
+    expect(JSON.stringify(await open(db, { sendLogs: false }))).not.toContain('invoices');
+  });
+
+  test("is withheld from a project unless the server is known to be the project's", async () => {
+    const projects = [{ id: 'shop', scopes: [{ cluster: 'a', namespace: 'shop' }] }] as Project[];
+    const ownership = { projects, cluster: 'a', project: 'shop' };
+    expect((await open(db, { ownership })).queried).toContain('a row');
+    expect((await open(external, { ownership }, { isProjectSource: true })).queried).toContain('a row');
+    expect((await open(external, { ownership })).read).toContain('No session waits');
+    const foreign = { ...db, service: { namespace: 'payroll', name: 'db' } };
+    for (const identity of [external, foreign])
+      expect(JSON.stringify(await open(identity, { ownership }))).not.toMatch(/audit|a row/);
+  });
 });

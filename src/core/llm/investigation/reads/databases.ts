@@ -1,6 +1,6 @@
-// Shows what a database is doing, and which pods its clients are.
+// Shows what a database is doing and which pods its clients are, and lets a model query its catalog.
 import * as z from 'zod';
-import { formatCount } from '../../../../contracts/common/text.ts';
+import { formatCount, normalizeLine } from '../../../../contracts/common/text.ts';
 import {
   type DatabaseClient,
   type DatabaseIdentity,
@@ -10,67 +10,180 @@ import {
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { readDatabases } from '../../../diagnosis/collect/databases.ts';
+import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
+import { describeCatalog } from '../../../evidence/databases/catalog.ts';
+import { isDatabaseOnPath } from '../../../evidence/databases/servers.ts';
 import { describeDatabase, findClientWorkload, hasAddress } from '../../../evidence/databases/sessions.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../../platform/common/evidence-redactor.ts';
+import { maskText } from '../../../platform/common/masking.ts';
+import type { CatalogResult } from '../../../platform/ports/evidence-sources.ts';
 import { joinLines, maxObservationLength } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
-import { limitRecord, type ScopedReader, type ToolResult, toGap } from './reader.ts';
-import { isInReadScope, type ReadScope } from './scope.ts';
-import { createSourceInput, getAllowedNamespaces, selectSources } from './sources/query.ts';
+import { findFocus } from './focus.ts';
+import { limitRecord, type ScopedReader, type ToolContext, type ToolResult, toGap, toNotice } from './reader.ts';
+import { isInReadScope, ownsCluster, type ReadScope } from './scope.ts';
+import { getAllowedNamespaces, getBudget, type SourceWith, selectSources } from './sources/query.ts';
+
+type Source = SourceWith<'readDatabase'> & { database: DatabaseIdentity };
 
 const maxDatabases = 3;
 const overviewLength = 3000;
+/** The first request waits for a database that the rules did not need. */
+const overviewSeconds = 3;
+const maxValueLength = 4000;
 /** In a cluster whose pods do not fit in one list, each address costs a request. */
 const maxLookups = 5;
 
 const isInScope = (scope: ReadScope, { service }: DatabaseIdentity): boolean =>
   service === undefined || isInReadScope(scope, service.namespace);
 
-/**
- * Describes the databases that the rules have read.
- *
- * @param cluster - Contains only what is in scope.
- */
-export const describeDatabases = (reader: ScopedReader, cluster: ClusterState): Promise<ToolResult[]> =>
-  Promise.all(
-    (cluster.databases ?? [])
-      .filter((read) => isInScope(reader.context.subject.scope, read))
-      .slice(0, maxDatabases)
-      .map((read) => describeRead(reader, cluster, read, overviewLength)),
-  );
-
-/** Creates the tool that reads a database's sessions. Undefined if no source that the incident may use has any. */
-export function createDatabaseTool(reader: ScopedReader): AgentTool | undefined {
-  const { context } = reader;
+/** Lists the sources whose sessions the incident may read. */
+function listSources(context: ToolContext): Source[] {
   const { scope, clusterState } = context.subject;
-  const sources = selectSources(context, 'readDatabase').filter((source) => {
+  return selectSources(context, 'readDatabase').filter((source): source is Source => {
     const { database } = source;
     if (database === undefined || !isInScope(scope, database)) return false;
     // Without a Service, only the configuration of a project's workloads shows that a shared source is about its database.
     const isOnPath = clusterState.databases?.some(({ host }) => host === database.host);
     return database.service !== undefined || isOnPath || getAllowedNamespaces(context, source) === undefined;
   });
-  if (sources.length === 0) return undefined;
-  const input = z.strictObject({ source: createSourceInput(sources) });
-  const names = sources.flatMap(({ name, database }) => (database ? `${name}: ${formatDatabase(database)}` : []));
-  const tool: AgentTool<z.infer<typeof input>> = {
+}
+
+/** A catalog cannot be divided, and only a Service or an owner says that a server in scope has no other project's data. */
+const mayReadCatalog = (
+  { subject: { scope }, sources = [] }: ToolContext,
+  { service, host }: DatabaseIdentity,
+): boolean =>
+  service !== undefined ||
+  ownsCluster(scope) ||
+  sources.some(({ isProjectSource, database }) => isProjectSource && database?.host === host);
+
+/**
+ * Describes the databases of an incident. The rules read none if pods cannot run, for which a database can be the reason.
+ *
+ * @param cluster - Contains only what is in scope.
+ */
+export async function describeDatabases(reader: ScopedReader, cluster: ClusterState): Promise<ToolResult[]> {
+  const { context } = reader;
+  const reads = cluster.databases ?? (await readOnPath(context, cluster));
+  return Promise.all(
+    reads
+      .filter((read) => isInScope(context.subject.scope, read))
+      .slice(0, maxDatabases)
+      .map((read) => describeRead(reader, cluster, read, overviewLength)),
+  );
+}
+
+async function readOnPath(context: ToolContext, cluster: ClusterState): Promise<DatabaseRead[]> {
+  const sources = listSources(context);
+  if (sources.length === 0) return [];
+  const workloads = listWorkloads(context, cluster);
+  const onPath = sources.filter(({ database }) => isDatabaseOnPath(cluster, workloads, database));
+  const signals = { ...getBudget(context), seconds: overviewSeconds };
+  return readSources(
+    { ...context, settings: { ...context.settings, signals } },
+    cluster,
+    onPath.slice(0, maxDatabases),
+  );
+}
+
+const listWorkloads = ({ subject }: ToolContext, cluster: ClusterState) =>
+  findFocus(cluster, subject).workloads.map(({ object }) => object);
+
+async function readSources(context: ToolContext, cluster: ClusterState, evidenceSources: Source[]) {
+  const path = { cluster, workloads: listWorkloads(context, cluster) };
+  const reading = { cluster: { evidenceSources }, settings: context.settings, isAwaited: true };
+  const reads = await readDatabases(reading, () => true, path);
+  return createEvidenceRedactor(await context.cluster?.getRedactionKey?.()).json(reads);
+}
+
+const Input = z.strictObject({
+  sql: z.string().optional(),
+  source: z.string().max(300).optional().describe('If there are several'),
+  database: z.string().max(63).optional().describe("PostgreSQL. Default: the incident's"),
+});
+
+/** Creates the tool that reads a database. Its definition is the same for every incident. Undefined without such a source. */
+export function createDatabaseTool(reader: ScopedReader): AgentTool | undefined {
+  const { context } = reader;
+  if (selectSources(context, 'readDatabase').length === 0) return undefined;
+  const tool: AgentTool<z.infer<typeof Input>> = {
     name: 'database',
-    description: `Reads the present sessions, locks, limits and clients of a database. ${names.join(', ')}.`,
-    input,
-    async run({ source }) {
-      const { settings, cluster } = context;
-      const reads = await readDatabases({ cluster: { evidenceSources: [source] }, settings }, () => true);
-      const [read] = createEvidenceRedactor(await cluster?.getRedactionKey?.()).json(reads);
+    description:
+      "Without sql, reads a database's sessions and locks again. With it, runs one standard SELECT of pg_catalog, or " +
+      "MySQL's information_schema or mysql.user. No table rows or string_agg. Code and statements can be selected, not searched.",
+    input: Input,
+    isVolatile: true,
+    async run({ sql, source: name, database }) {
+      const sources = listSources(context);
+      const source = findSource(context, sources, name);
+      if (source === undefined) {
+        const names = sources.map((item) => formatDatabase(item.database)).join(', ');
+        return toNotice('database', names ? `Set source to one of ${names}.` : 'This incident may read no database.');
+      }
+      if (sql) return runQuery(context, source, sql, database);
+      const cluster = createClusterState(limitRecord(context));
+      const [read] = await readSources(context, cluster, [source]);
       if (read === undefined) throw new Error(`source ${source.name} has no database`);
       if (read.result.is === 'unknown') return toGap(`database ${formatDatabase(read)}`, read.result.reason);
-      return describeRead(reader, createClusterState(limitRecord(context)), read, maxObservationLength);
+      return describeRead(reader, cluster, read, maxObservationLength);
     },
   };
   return tool;
+}
+
+/** Finds a source by its name or by that of its database. The default is the only one, or the only one on the path. */
+function findSource(
+  { subject }: ToolContext,
+  sources: readonly Source[],
+  name: string | undefined,
+): Source | undefined {
+  const named = sources.find((source) => [source.name, formatDatabase(source.database)].includes(name ?? ''));
+  if (name !== undefined) return named;
+  const recorded = subject.clusterState.databases?.map(formatDatabase) ?? [];
+  const onPath = sources.filter(({ database }) => recorded.includes(formatDatabase(database)));
+  return [sources, onPath].find(({ length }) => length === 1)?.[0];
+}
+
+async function runQuery(
+  context: ToolContext,
+  source: Source,
+  sql: string,
+  wanted: string | undefined,
+): Promise<ToolResult> {
+  const name = `database ${formatDatabase(source.database)}`;
+  if (source.queryCatalog === undefined || !mayReadCatalog(context, source.database))
+    return toGap(
+      `catalog of ${name}`,
+      "it may have other projects' objects. An owner can assign its source to this project",
+    );
+  const from = `${name}: ${normalizeLine(sql.replace(/\s+/g, ' '), 200)}`;
+  const recorded = context.subject.clusterState.databases?.find(
+    (read) => formatDatabase(read) === formatDatabase(source.database),
+  );
+  try {
+    const database = wanted ?? recorded?.catalog?.database;
+    const result = await source.queryCatalog({ sql, database, budget: getBudget(context) });
+    return result.is === 'rows' ? { type: 'cluster', from, text: renderRows(result) } : toNotice(from, result.reason);
+  } catch (error) {
+    return toGap(`catalog of ${name}`, maskText(toGapReason(error)));
+  }
+}
+
+/** Writes one line for each row. A definition is masked before it is cut, and like a log, because a token in it has no name. */
+function renderRows({ database, columns, rows, isCut }: Extract<CatalogResult, { is: 'rows' }>): string {
+  const renderValue = (value: string | null, index: number) => {
+    if (value === null) return 'NULL';
+    return normalizeLine((columns[index]?.masked ? maskText(value) : value).replace(/\s+/g, ' '), maxValueLength);
+  };
+  const count = `${isCut ? 'Only the first ' : ''}${formatCount(rows.length, 'row')}${database ? ` in database ${database}` : ''}`;
+  const lines = rows.map((row) => row.map(renderValue).join(' | '));
+  const head = `${count}: ${columns.map(({ name }) => name).join(' | ')}`;
+  return joinLines([head, ...lines], maxObservationLength, rows.length > 1 ? maxValueLength / 4 : maxValueLength);
 }
 
 async function describeRead(
@@ -81,8 +194,16 @@ async function describeRead(
 ): Promise<ToolResult> {
   const clients = read.result.is === 'read' ? read.result.clients : [];
   const unknown = clients.filter(({ address }) => address && findClientWorkload(cluster, address) === undefined);
-  const lines = [...(await traceClients(reader, unknown)), ...describeDatabase(cluster, read)];
+  const catalog = describeAllowedCatalog(reader.context, read);
+  const lines = [...(await traceClients(reader, unknown)), ...describeDatabase(cluster, read, catalog)];
   return { type: 'cluster', from: `database ${formatDatabase(read)}`, text: joinLines(lines, maxLength) };
+}
+
+function describeAllowedCatalog(context: ToolContext, { catalog, ...read }: DatabaseRead): string[] {
+  if (catalog === undefined || !mayReadCatalog(context, read)) return [];
+  // These grants show which names are in the logs.
+  const sections = catalog.sections.filter(({ type }) => context.sendLogs || type !== 'grants');
+  return describeCatalog({ ...catalog, sections });
 }
 
 /** Names the workloads of some clients, which may be in any namespace in scope. Those with the most connections come first. */

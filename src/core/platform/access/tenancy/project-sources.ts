@@ -28,6 +28,8 @@ export function limitSource(source: EvidenceClient, access: ProjectAccess): Evid
     queryMetrics,
     countRequests,
     readDatabase,
+    readCatalog,
+    queryCatalog,
     database,
     // It would name the namespaces of other projects.
     locateRequestMetrics: _,
@@ -37,6 +39,8 @@ export function limitSource(source: EvidenceClient, access: ProjectAccess): Evid
     ...rest,
     ...(read && limitSignals({ read }, access)),
     ...(readDatabase && isVisible(access, database?.service?.namespace) && { readDatabase, database }),
+    // A catalog cannot be divided, and only a Service says whose server it is.
+    ...(readCatalog && queryCatalog && canRead(access, database?.service?.namespace) && { readCatalog, queryCatalog }),
     ...(searchLogs && {
       async searchLogs(search) {
         assertReadable(access, search.namespace);

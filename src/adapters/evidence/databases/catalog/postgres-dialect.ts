@@ -1,0 +1,178 @@
+// What may be read of PostgreSQL's catalog. It has no rows, sampled values, password hashes, connection strings or logs.
+import { type Dialect, quoteList, type Relation, splitNames } from './dialect.ts';
+
+/** Any other setting whose value is a string can hold a credential, as `archive_command` and custom settings do. */
+const shownStrings = quoteList(
+  splitNames(`search_path role timezone datestyle client_encoding server_encoding server_version listen_addresses
+    synchronous_standby_names default_tablespace temp_tablespaces shared_preload_libraries session_preload_libraries`),
+  'postgres',
+);
+
+/** Builds an array of the `name=value` items in a column, without the values that can be credentials. */
+export const hideSettings = (column: string): string => `ARRAY(
+  SELECT CASE WHEN lower(setting_name) IN (${shownStrings})
+      OR setting_name IN (SELECT name FROM pg_catalog.pg_settings WHERE vartype <> 'string')
+    THEN item ELSE setting_name || '=(hidden)' END
+  FROM unnest(${column}) AS item, split_part(item, '=', 1) AS setting_name)`;
+
+const roleColumns =
+  'oid rolname rolsuper rolinherit rolcreaterole rolcreatedb rolcanlogin rolreplication rolconnlimit rolvaliduntil rolbypassrls';
+
+const tableStatistics: Relation = {
+  columns: `relid schemaname relname seq_scan seq_tup_read idx_scan idx_tup_fetch n_tup_ins n_tup_upd n_tup_del
+    n_tup_hot_upd n_live_tup n_dead_tup n_mod_since_analyze last_vacuum last_autovacuum last_analyze last_autoanalyze
+    vacuum_count autovacuum_count analyze_count autoanalyze_count`,
+};
+
+/** The server's own `information_schema` would show the monitoring user nothing, because it has no privilege on any table. */
+const tablePrivileges: Relation = {
+  from: `(SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(grantee) END AS grantee,
+      pg_get_userbyid(grantor) AS grantor, nspname AS table_schema, relname AS table_name, privilege_type, is_grantable
+    FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace,
+      aclexplode(coalesce(relacl, acldefault('r', relowner)))
+    WHERE relkind IN ('r', 'p', 'v', 'm', 'f'))`,
+  columns: 'grantee grantor table_schema table_name privilege_type is_grantable',
+};
+
+const relations: Record<string, Relation> = {
+  pg_class: {
+    columns: `oid relname relnamespace relkind relowner relacl reloptions relpersistence relpages reltuples relhasindex
+      relhasrules relhastriggers relrowsecurity relforcerowsecurity relispartition relispopulated relreplident relfrozenxid`,
+  },
+  pg_namespace: { columns: 'oid nspname nspowner nspacl' },
+  pg_tables: { columns: 'schemaname tablename tableowner tablespace hasindexes hasrules hastriggers rowsecurity' },
+  pg_attribute: {
+    columns: 'attrelid attname attnum atttypid atttypmod attnotnull atthasdef attidentity attisdropped attacl',
+  },
+  pg_attrdef: {
+    from: '(SELECT adrelid, adnum, pg_get_expr(adbin, adrelid) AS adbin FROM pg_catalog.pg_attrdef)',
+    columns: 'adrelid adnum',
+    definitions: 'adbin',
+  },
+  pg_type: { columns: 'oid typname typnamespace typtype' },
+  pg_enum: { columns: 'enumtypid enumlabel enumsortorder' },
+  pg_constraint: {
+    columns: 'oid conname connamespace contype conrelid confrelid conindid conkey confkey convalidated condeferrable',
+  },
+  pg_index: { columns: 'indexrelid indrelid indkey indisunique indisprimary indisvalid indisready indislive' },
+  pg_indexes: { columns: 'schemaname tablename indexname', definitions: 'indexdef' },
+  pg_inherits: { columns: 'inhrelid inhparent' },
+  pg_views: { columns: 'schemaname viewname viewowner', definitions: 'definition' },
+  pg_matviews: { columns: 'schemaname matviewname matviewowner ispopulated', definitions: 'definition' },
+  pg_sequences: {
+    columns:
+      'schemaname sequencename sequenceowner data_type start_value min_value max_value increment_by cycle last_value',
+  },
+  pg_trigger: { columns: 'oid tgname tgrelid tgfoid tgtype tgenabled tgisinternal' },
+  pg_event_trigger: { columns: 'oid evtname evtevent evtowner evtfoid evtenabled evttags' },
+  pg_rules: { columns: 'schemaname tablename rulename', definitions: 'definition' },
+  pg_policies: {
+    columns: 'schemaname tablename policyname permissive roles cmd',
+    definitions: 'qual with_check',
+  },
+  pg_proc: {
+    columns: 'oid proname pronamespace proowner prosecdef provolatile prorettype proacl',
+    versioned: 'prokind',
+    definitions: 'prosrc',
+  },
+  pg_extension: { columns: 'oid extname extversion extnamespace' },
+  pg_roles: {
+    from: `(SELECT ${splitNames(roleColumns).join(', ')}, ${hideSettings('rolconfig')} AS rolconfig FROM pg_catalog.pg_roles)`,
+    columns: `${roleColumns} rolconfig`,
+  },
+  pg_auth_members: { columns: 'roleid member grantor admin_option' },
+  pg_default_acl: { columns: 'defaclrole defaclnamespace defaclobjtype defaclacl' },
+  pg_database: { columns: 'oid datname datdba datallowconn datconnlimit datistemplate datacl datfrozenxid datminmxid' },
+  pg_db_role_setting: {
+    from: `(SELECT setdatabase, setrole, ${hideSettings('setconfig')} AS setconfig FROM pg_catalog.pg_db_role_setting)`,
+    columns: 'setdatabase setrole setconfig',
+  },
+  // The values that Mendgate has set for its own transaction would be taken for the server's.
+  pg_settings: {
+    from: `(SELECT name, CASE source WHEN 'session' THEN reset_val ELSE setting END AS setting, unit, context, vartype,
+        nullif(source, 'session') AS source, boot_val, reset_val, pending_restart
+      FROM pg_catalog.pg_settings
+      WHERE name <> 'transaction_read_only' AND (vartype <> 'string' OR lower(name) IN (${shownStrings})))`,
+    columns: 'name setting unit context vartype source boot_val reset_val pending_restart',
+  },
+  pg_stat_activity: {
+    columns: `pid datid datname usename application_name client_addr backend_type backend_start xact_start query_start
+      state_change state wait_event_type wait_event backend_xid backend_xmin`,
+    statements: 'query',
+  },
+  pg_locks: {
+    columns: 'pid locktype database relation transactionid virtualxid virtualtransaction classid objid mode granted',
+    versioned: 'waitstart',
+  },
+  pg_prepared_xacts: { columns: 'transaction gid prepared owner database' },
+  pg_stat_database: {
+    columns: `datid datname numbackends xact_commit xact_rollback blks_read blks_hit tup_returned tup_fetched tup_inserted
+      tup_updated tup_deleted conflicts temp_files temp_bytes deadlocks stats_reset`,
+  },
+  pg_stat_user_tables: tableStatistics,
+  pg_stat_all_tables: tableStatistics,
+  pg_stat_user_indexes: {
+    columns: 'relid indexrelid schemaname relname indexrelname idx_scan idx_tup_read idx_tup_fetch',
+  },
+  pg_stat_user_functions: { columns: 'funcid schemaname funcname calls total_time self_time' },
+  pg_stat_archiver: { columns: 'archived_count last_archived_time failed_count last_failed_wal last_failed_time' },
+  pg_stat_replication: {
+    columns:
+      'pid usename application_name client_addr state sync_state sent_lsn replay_lsn write_lag flush_lag replay_lag',
+  },
+  pg_replication_slots: {
+    columns: 'slot_name plugin slot_type database active active_pid xmin catalog_xmin restart_lsn confirmed_flush_lsn',
+    versioned: 'wal_status safe_wal_size',
+  },
+  pg_publication_tables: { columns: 'pubname schemaname tablename' },
+  pg_stat_subscription: { columns: 'subid subname pid received_lsn last_msg_receipt_time latest_end_time' },
+  pg_stat_statements: {
+    from: 'public.pg_stat_statements',
+    extension: 'pg_stat_statements',
+    columns: 'userid dbid queryid calls rows shared_blks_hit shared_blks_read temp_blks_written',
+    versioned: 'total_exec_time mean_exec_time max_exec_time',
+    statements: 'query',
+  },
+  'cron.job': {
+    from: 'cron.job',
+    extension: 'pg_cron',
+    columns: 'jobid jobname schedule database username active',
+    definitions: 'command',
+  },
+  'information_schema.columns': {
+    from: `(SELECT nspname AS table_schema, relname AS table_name, attname AS column_name, attnum AS ordinal_position,
+        format_type(atttypid, atttypmod) AS data_type, CASE WHEN attnotnull THEN 'NO' ELSE 'YES' END AS is_nullable,
+        pg_get_expr(adbin, adrelid) AS column_default
+      FROM pg_catalog.pg_attribute JOIN pg_catalog.pg_class c ON c.oid = attrelid
+        JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+        LEFT JOIN pg_catalog.pg_attrdef ON adrelid = attrelid AND adnum = attnum
+      WHERE attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'p', 'v', 'm', 'f'))`,
+    columns: 'table_schema table_name column_name ordinal_position data_type is_nullable',
+    definitions: 'column_default',
+  },
+  'information_schema.table_privileges': tablePrivileges,
+  'information_schema.role_table_grants': tablePrivileges,
+};
+
+const typeNames = splitNames(`text varchar name bool int2 int4 int8 numeric float4 float8 oid date timestamp timestamptz
+  interval regclass regproc regprocedure regrole regnamespace regtype`);
+
+/** PostgreSQL 10 or later. */
+export const postgresDialect: Dialect = {
+  engine: 'postgres',
+  relations,
+  functions: splitNames(`count sum avg min max bool_and bool_or abs round lower upper length left right substr substring
+    btrim split_part strpos position now age date_part date_trunc unnest cardinality array_length acldefault format_type
+    version current_database to_regclass pg_get_userbyid pg_get_expr pg_get_serial_sequence pg_has_role has_table_privilege
+    has_column_privilege has_sequence_privilege has_schema_privilege has_database_privilege has_function_privilege
+    pg_size_pretty pg_relation_size pg_table_size pg_indexes_size pg_total_relation_size pg_database_size pg_blocking_pids
+    pg_backend_pid pg_is_in_recovery pg_postmaster_start_time pg_conf_load_time pg_current_wal_lsn pg_wal_lsn_diff
+    pg_last_xact_replay_timestamp`),
+  growingFunctions: splitNames('concat concat_ws replace quote_ident array_to_string'),
+  definitionFunctions: splitNames(
+    'pg_get_triggerdef pg_get_functiondef pg_get_constraintdef pg_get_indexdef pg_get_viewdef',
+  ),
+  tableFunctions: { unnest: ['unnest'], aclexplode: ['grantor', 'grantee', 'privilege_type', 'is_grantable'] },
+  operators: splitNames('= <> < > <= >= + - * / % & @> <@ && ~ ~* !~ !~*'),
+  types: Object.fromEntries(typeNames.map((name) => [name, `pg_catalog.${name}`])),
+};

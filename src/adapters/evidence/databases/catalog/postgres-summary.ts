@@ -1,0 +1,123 @@
+// The statements that summarize a PostgreSQL catalog. Each returns a name, a table, a detail and a definition.
+import { maxDefinitionLength, quoteList } from './dialect.ts';
+import { hideSettings } from './postgres-dialect.ts';
+import type { SummaryQueries } from './summary.ts';
+
+/** The objects that a server comes with have lower IDs. */
+const firstUserOid = 16384;
+const countSessions = (role: string) => `(SELECT count(*) FROM pg_stat_activity WHERE usesysid = ${role}.oid)`;
+const getBody = (oid: string) => `(SELECT left(prosrc, ${maxDefinitionLength}) FROM pg_proc WHERE oid = ${oid})`;
+
+/** What is the same in every database of a server. */
+export const serverQueries: SummaryQueries = {
+  // A role that only groups others never logs in.
+  role: `
+    SELECT rolname, NULL, problem FROM (
+      SELECT rolname, ${countSessions('r')} AS sessions, CASE
+        WHEN NOT rolcanlogin THEN CASE WHEN ${countSessions('r')} > 0 OR NOT EXISTS (
+          SELECT FROM pg_auth_members WHERE roleid = r.oid AND NOT admin_option) THEN 'NOLOGIN' END
+        WHEN rolvaliduntil < now() THEN 'password expired ' || rolvaliduntil
+        WHEN rolconnlimit BETWEEN 0 AND ${countSessions('r')} AND NOT rolsuper AND rolname <> current_user
+          THEN 'at CONNECTION LIMIT ' || rolconnlimit END AS problem
+      FROM pg_roles r WHERE oid >= ${firstUserOid}) AS roles
+    WHERE problem IS NOT NULL ORDER BY sessions DESC, rolname`,
+  database: `
+    SELECT datname, NULL, CASE WHEN datallowconn THEN 'CONNECTION LIMIT 0' ELSE 'ALLOW_CONNECTIONS false' END
+    FROM pg_database WHERE NOT datistemplate AND (NOT datallowconn OR datconnlimit = 0)`,
+  setting: `
+    SELECT item, NULL, concat_ws(' ', 'for role ' || rolname, 'in database ' || datname)
+    FROM pg_db_role_setting s CROSS JOIN unnest(${hideSettings('setconfig')}) AS item
+      LEFT JOIN pg_roles ON pg_roles.oid = setrole LEFT JOIN pg_database ON pg_database.oid = setdatabase
+    WHERE rolname IS DISTINCT FROM current_user ORDER BY age(s.xmin)`,
+};
+
+/** The jobs of the extension pg_cron, which is in one database of a server. */
+export const jobQueries: SummaryQueries = {
+  job: `
+    SELECT coalesce(jobname, jobid::text), NULL, concat_ws(', ', schedule, 'in database ' || database, CASE WHEN NOT active THEN 'inactive' END),
+      left(command, ${maxDefinitionLength})
+    FROM cron.job ORDER BY age(xmin)`,
+};
+
+/** A role that lacks a privilege on most tables, but not on all, is probably meant to. */
+const missingGrants = `
+  WITH roles AS (
+    SELECT oid, rolname FROM pg_roles r WHERE rolcanlogin AND NOT rolsuper AND rolname <> current_user
+    ORDER BY ${countSessions('r')} DESC LIMIT 5
+  ), relations AS (
+    SELECT oid, relkind = 'S' AS is_sequence, relnamespace FROM pg_class
+    WHERE relkind IN ('r', 'p', 'S') AND oid >= ${firstUserOid} AND relpersistence <> 't' AND NOT relispartition LIMIT 2000
+  ), checks AS (
+    SELECT r.oid AS role, rolname, relnamespace, privilege, c.oid::regclass::text AS name,
+      CASE WHEN is_sequence THEN has_sequence_privilege(r.oid, c.oid, 'USAGE, UPDATE')
+        ELSE has_table_privilege(r.oid, c.oid, privilege) END AS is_held
+    FROM roles r, relations c,
+      unnest(CASE WHEN is_sequence THEN ARRAY['USAGE'] ELSE ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE'] END) AS privilege
+  ), used AS (
+    SELECT DISTINCT role, rolname, relnamespace FROM checks WHERE is_held
+  ), missing AS (
+    SELECT rolname, privilege, CASE WHEN bool_or(is_held) OR count(*) = 1
+      THEN left(string_agg(name, ', ' ORDER BY name) FILTER (WHERE NOT is_held), 200)
+      ELSE 'all in schema ' || relnamespace::regnamespace END AS objects
+    FROM checks JOIN used USING (role, rolname, relnamespace) GROUP BY rolname, relnamespace, privilege
+    HAVING NOT bool_or(is_held) OR count(*) FILTER (WHERE NOT is_held) BETWEEN 1 AND count(*) / 2
+    UNION SELECT rolname, 'USAGE', 'schema ' || relnamespace::regnamespace FROM used
+      WHERE NOT has_schema_privilege(role, relnamespace, 'USAGE')
+    UNION SELECT rolname, 'CONNECT', 'database ' || current_database() FROM used
+      WHERE NOT has_database_privilege(role, current_database(), 'CONNECT')
+  )
+  SELECT rolname, objects, string_agg(privilege, ', ' ORDER BY privilege) FROM missing GROUP BY 1, 2 ORDER BY count(*), 1, 2`;
+
+const listGrants = (names: string) => `
+  SELECT name, NULL, concat_ws('; ', 'owner ' || pg_get_userbyid(owner), (
+    SELECT string_agg(held, '; ') FROM (
+      SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(grantee) END || ' has ' || string_agg(privilege_type, ', ') AS held
+      FROM aclexplode(acl) WHERE privilege_type NOT IN ('TRUNCATE', 'REFERENCES', 'TRIGGER', 'MAINTAIN') GROUP BY grantee
+    ) AS grantees))
+  FROM (
+    SELECT oid::regclass::text AS name, relowner AS owner,
+      coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)) AS acl
+    FROM pg_class WHERE relname IN (${names}) AND relkind NOT IN ('i', 'I', 'c')
+    UNION ALL SELECT 'schema ' || nspname, nspowner, coalesce(nspacl, acldefault('n', nspowner))
+    FROM pg_namespace WHERE nspname IN (${names})
+  ) AS objects`;
+
+/**
+ * What belongs to one database, the most recently changed first. The bits of `tgtype` are those of `pg_trigger.h`;
+ * `pg_get_triggerdef` could wait for a locked table.
+ *
+ * @param names - The relations and schemas whose grants are listed.
+ */
+export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries => ({
+  ...(names.length > 0 && { grants: listGrants(quoteList(names, 'postgres')) }),
+  'missing grant': missingGrants,
+  trigger: `
+    SELECT tgname, tgrelid::regclass, concat(
+      CASE WHEN tgenabled IN ('D', 'R') THEN 'disabled, ' END,
+      CASE WHEN tgtype & 2 > 0 THEN 'BEFORE ' WHEN tgtype & 64 > 0 THEN 'INSTEAD OF ' ELSE 'AFTER ' END,
+      (SELECT string_agg(event, ' OR ') FROM (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE'), (32, 'TRUNCATE')) e (flag, event)
+        WHERE tgtype & flag > 0),
+      CASE WHEN tgqual IS NOT NULL THEN ' with a condition' END, ', calls ', tgfoid::regproc), ${getBody('tgfoid')}
+    FROM pg_trigger t WHERE NOT tgisinternal ORDER BY least(age(t.xmin), (SELECT age(xmin) FROM pg_proc WHERE oid = tgfoid))`,
+  rule: `
+    SELECT rulename, ev_class::regclass, NULL, left(pg_get_ruledef(oid, true), ${maxDefinitionLength})
+    FROM pg_rewrite WHERE rulename <> '_RETURN' AND oid >= ${firstUserOid} ORDER BY age(xmin)`,
+  'row security': `
+    SELECT coalesce(polname, 'no policy'), c.oid::regclass, concat_ws(', ',
+        CASE WHEN relforcerowsecurity THEN 'forced' END, CASE WHEN NOT polpermissive THEN 'restrictive' END),
+      left(nullif(concat_ws(' ', 'USING ' || pg_get_expr(polqual, polrelid), 'WITH CHECK ' || pg_get_expr(polwithcheck, polrelid)), ''),
+        ${maxDefinitionLength})
+    FROM pg_class c LEFT JOIN pg_policy p ON polrelid = c.oid
+    WHERE relrowsecurity AND relnamespace::regnamespace::text <> 'cron' ORDER BY least(age(c.xmin), age(p.xmin))`,
+  index: `SELECT indexrelid::regclass, indrelid::regclass, 'invalid' FROM pg_index WHERE NOT indisvalid ORDER BY age(xmin)`,
+  // A sequence also ends where the type of its column does. Its value is null without the privilege SELECT.
+  sequence: `
+    SELECT name, NULL, concat(last_value, ' of ', maximum) FROM (
+      SELECT c.oid::regclass AS name, last_value,
+        least(max_value, CASE atttypid WHEN 'int2'::regtype THEN 32767 WHEN 'int4'::regtype THEN 2147483647 END) AS maximum
+      FROM pg_sequences JOIN pg_namespace n ON nspname = schemaname JOIN pg_class c ON relnamespace = n.oid AND relname = sequencename
+        LEFT JOIN pg_depend ON classid = c.tableoid AND objid = c.oid AND refclassid = c.tableoid AND deptype IN ('a', 'i')
+        LEFT JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
+      WHERE NOT cycle AND increment_by > 0) AS sequences
+    WHERE last_value >= 0.9 * maximum ORDER BY maximum::numeric - last_value`,
+});

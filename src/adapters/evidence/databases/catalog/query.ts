@@ -1,0 +1,101 @@
+// Runs a model's query of a catalog.
+import { MendgateError } from '../../../../contracts/common/errors.ts';
+import type { CatalogQuery, CatalogResult } from '../../../../core/platform/ports/evidence-sources.ts';
+import { maskLiterals } from '../../../shared/sql-literals.ts';
+import type { SourceContext } from '../../source.ts';
+import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
+import type { DatabaseConfig } from '../source.ts';
+import { type CompiledQuery, compileQuery, queryBounds } from './compile.ts';
+import { Refusal } from './dialect.ts';
+import { mysqlDialect } from './mysql-dialect.ts';
+import { postgresDialect } from './postgres-dialect.ts';
+import {
+  type CatalogSession,
+  isInExtension,
+  isServerError,
+  isViewMissing,
+  listDatabases,
+  maintenanceDatabase,
+  missingViews,
+  openMysql,
+  openPostgres,
+  type Row,
+  statementSeconds,
+} from './session.ts';
+
+/** The characters of a result. Each has to be masked, and a model is shown far fewer. */
+const maxResultLength = 30_000;
+
+/** Checks a query and runs it. A query that is not allowed causes no connection. */
+export async function queryCatalog(
+  config: DatabaseConfig,
+  context: SourceContext,
+  { sql, database, budget }: CatalogQuery,
+): Promise<CatalogResult> {
+  try {
+    const query = await compileQuery(sql, config.type === 'postgres' ? postgresDialect : mysqlDialect);
+    const result = await runAttempts(context, budget, 'answer the query', async (attempt) => {
+      const run = async () => runQuery(await openSession(config, database, attempt), query, config.type);
+      return Promise.race([attempt.call.stopped, run()]);
+    });
+    if (result.is !== 'full') return result;
+    throw new MendgateError('Unavailable', result.message, 'The server has no free connection. Try again later.');
+  } catch (error) {
+    if (error instanceof Refusal) return { is: 'refused', reason: error.message };
+    throw error;
+  }
+}
+
+async function openSession(
+  config: DatabaseConfig,
+  wanted: string | undefined,
+  attempt: Attempt,
+): Promise<CatalogSession> {
+  if (config.type === 'mysql') return openMysql(config, attempt);
+  const isWholeServer = config.database === maintenanceDatabase;
+  if (!isWholeServer && (wanted ?? config.database) !== config.database)
+    throw new Refusal(`This source reads only the database ${config.database}.`);
+  const session = await openPostgres(config, config.database, attempt);
+  if (!isWholeServer) return session;
+  const databases = await listDatabases(session);
+  const database = wanted ?? databases[0] ?? config.database;
+  if (database === config.database) return session;
+  if (!databases.includes(database)) throw new Refusal(`The databases that can be read are ${databases.join(', ')}.`);
+  await session.close();
+  return openPostgres(config, database, attempt);
+}
+
+async function runQuery(
+  session: CatalogSession,
+  { sql, columns, relations }: CompiledQuery,
+  engine: DatabaseConfig['type'],
+): Promise<CatalogResult> {
+  for (const { from = '', extension } of new Set(relations))
+    if (extension && !(await isInExtension(session, from, extension)))
+      throw new Refusal(`The database ${session.database} does not have ${from} of the extension ${extension}.`);
+  const all = await session.query(sql).catch((error) => Promise.reject(explainError(error)));
+  const rows = takeRows(all).map((row) =>
+    row.map((value, index) => (value && columns[index]?.masked === 'statement' ? maskLiterals(value, engine) : value)),
+  );
+  return { is: 'rows', database: session.database, columns, rows, isCut: rows.length < all.length };
+}
+
+function takeRows(rows: readonly Row[]): Row[] {
+  let length = 0;
+  return rows.slice(0, queryBounds.rows).filter((row, index) => {
+    length += row.join().length;
+    return index === 0 || length <= maxResultLength;
+  });
+}
+
+/** An error in a query is no fault of the source. */
+function explainError(error: unknown): unknown {
+  if (isViewMissing(error)) return new MendgateError('Forbidden', missingViews, 'Ask a user to run the query.');
+  if (!isServerError(error)) return error;
+  if (isTimeout(error))
+    return new Refusal(
+      `The query was stopped, because it took over ${statementSeconds} s or needed a locked table. Narrow it.`,
+    );
+  const hint = error.code === '42P01' ? ' Write the name of a table with its schema, or use its oid.' : '';
+  return new Refusal(`The server refused the query: ${error.message}.${hint}`);
+}

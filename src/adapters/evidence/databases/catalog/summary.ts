@@ -1,0 +1,94 @@
+// Reads the few parts of a catalog that can make an application fail without a change in its cluster.
+import { toMendgateError } from '../../../../contracts/common/errors.ts';
+import { normalizeLine } from '../../../../contracts/common/text.ts';
+import type { CatalogSection, CatalogSummary } from '../../../../contracts/diagnosis/databases.ts';
+import type { CatalogSummaryQuery } from '../../../../core/platform/ports/evidence-sources.ts';
+import type { SourceContext } from '../../source.ts';
+import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
+import type { DatabaseConfig } from '../source.ts';
+import { buildMysqlQueries } from './mysql-summary.ts';
+import { buildDatabaseQueries, jobQueries, serverQueries } from './postgres-summary.ts';
+import {
+  type CatalogSession,
+  isInExtension,
+  isServerError,
+  isViewMissing,
+  listDatabases,
+  maintenanceDatabase,
+  missingViews,
+  openMysql,
+  openPostgres,
+} from './session.ts';
+
+/** The statement for each section, in the order in which they are run. */
+export type SummaryQueries = Partial<Record<CatalogSection['type'], string>>;
+
+const maxEntries = 5;
+const maxCount = 100;
+
+/** Summarizes a catalog. If that fails or takes too long, it returns what it has read, and the reason. */
+export async function readCatalog(
+  config: DatabaseConfig,
+  context: SourceContext,
+  query: CatalogSummaryQuery,
+): Promise<CatalogSummary> {
+  const summary: CatalogSummary = { sections: [] };
+  const read = async (attempt: Attempt) => {
+    summary.sections = [];
+    if (config.type === 'postgres') await readPostgres(config, query, attempt, summary);
+    else await addSections(await openMysql(config, attempt), buildMysqlQueries(query.names), summary);
+    return { is: 'read' } as const;
+  };
+  try {
+    const result = await runAttempts(context, query.budget, 'answer', (attempt) =>
+      Promise.race([attempt.call.stopped, read(attempt)]),
+    );
+    return result.is === 'full' ? { ...summary, unread: result.message } : summary;
+  } catch (error) {
+    return { ...summary, unread: isViewMissing(error) ? missingViews : describeError(error) };
+  }
+}
+
+const describeError = (error: unknown): string =>
+  isTimeout(error) ? 'timed out' : normalizeLine(toMendgateError(error).message, 200);
+
+/** A catalog belongs to one database, so a source for a whole server connects a second time. */
+async function readPostgres(
+  config: Extract<DatabaseConfig, { type: 'postgres' }>,
+  { databases: used, names }: CatalogSummaryQuery,
+  attempt: Attempt,
+  summary: CatalogSummary,
+): Promise<void> {
+  const open = async (database: string) => {
+    const session = await openPostgres(config, database, attempt);
+    if (await isInExtension(session, 'cron.job', 'pg_cron')) await addSections(session, jobQueries, summary);
+    return session;
+  };
+  let session = await open(config.database);
+  await addSections(session, serverQueries, summary);
+  const databases = config.database === maintenanceDatabase ? await listDatabases(session) : [];
+  summary.database = used.find((name) => databases.includes(name)) ?? databases[0] ?? config.database;
+  if (summary.database !== config.database) {
+    await session.close();
+    session = await open(summary.database);
+  }
+  await addSections(session, buildDatabaseQueries(names), summary);
+}
+
+async function addSections(session: CatalogSession, queries: SummaryQueries, { sections }: CatalogSummary) {
+  for (const [type, sql] of Object.entries(queries) as [CatalogSection['type'], string][]) {
+    try {
+      const rows = await session.query(`${sql} LIMIT ${maxCount}`);
+      const entries = rows.slice(0, maxEntries).map(([name, table, detail, definition]) => ({
+        name: normalizeLine(name ?? '', 200),
+        ...(table && { table: normalizeLine(table, 200) }),
+        ...(detail && { detail: normalizeLine(detail, 300) }),
+        ...(definition && { definition }),
+      }));
+      sections.push({ type, count: rows.length, entries });
+    } catch (error) {
+      if (!isServerError(error) || isViewMissing(error)) throw error;
+      sections.push({ type, count: 0, entries: [], unread: describeError(error) });
+    }
+  }
+}

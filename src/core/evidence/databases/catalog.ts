@@ -1,0 +1,106 @@
+// Says which part of a database's catalog an incident needs, and describes it.
+import { normalizeLine } from '../../../contracts/common/text.ts';
+import type {
+  CatalogEntry,
+  CatalogSection,
+  CatalogSummary,
+  DatabaseRead,
+} from '../../../contracts/diagnosis/databases.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
+import { toObjectKey } from '../format.ts';
+import { readContainerLogs } from '../logs/container-log.ts';
+import type { ClusterState } from '../types.ts';
+import { findClientWorkload } from './sessions.ts';
+
+const maxNames = 5;
+/** About 400 tokens. */
+const maxLength = 1200;
+const definitionLength = 240;
+
+/** The errors of PostgreSQL, and error 1142 or 1143 of MySQL. A log can escape the quotes around the name. */
+const denial =
+  /(?:(?:permission denied for|must be owner of) (?:table|relation|sequence|(?:materialized )?view|schema)|row-level security policy .{0,80}?for table|command denied to user .{1,200}? table) ([\w$.`'"\\-]{1,200})/g;
+
+/** Lists the relations and schemas that a database has denied to some workloads, according to their logs. */
+export function listDeniedNames(cluster: ClusterState, workloads: readonly KubeObject[]): string[] {
+  const names = workloads
+    .map((workload) => getWorkloadView(cluster, workload))
+    .flatMap((result) => (result.is === 'found' ? readContainerLogs(cluster, result.view) : []))
+    .flatMap(({ text }) => [...text.matchAll(denial)])
+    .flatMap(
+      ([, name = '']) =>
+        name
+          .replace(/\\[nrt].*/, '')
+          .match(/[\w$-]+/g)
+          ?.at(-1) ?? [],
+    );
+  return [...new Set(names)].slice(-maxNames);
+}
+
+/** Lists the databases of a server that some workloads are connected to, the one with the most connections first. */
+export function listUsedDatabases(
+  cluster: ClusterState,
+  workloads: readonly KubeObject[],
+  { result }: DatabaseRead,
+): string[] {
+  const keys = new Set(workloads.map(toObjectKey));
+  return (result.is === 'read' ? result.clients : []).flatMap(({ address, database }) => {
+    const workload = findClientWorkload(cluster, address);
+    return database && workload && keys.has(toObjectKey(workload)) ? database : [];
+  });
+}
+
+/** The names of each section for one entry and for all, the likeliest causes first. */
+const labels: Record<CatalogSection['type'], [one: string, all: string]> = {
+  grants: ['Grants on', 'grants'],
+  database: ['Database', 'closed databases'],
+  role: ['Role', 'locked or limited roles'],
+  trigger: ['Trigger', 'triggers'],
+  job: ['Scheduled job', 'scheduled events or jobs'],
+  'missing grant': ['Role', 'missing grants'],
+  setting: ['Setting', 'settings for sessions'],
+  rule: ['Rule', 'rules'],
+  'row security': ['Row-level security:', 'row-level security'],
+  sequence: ['Sequence near its end:', 'sequences'],
+  index: ['Index', 'unusable indexes'],
+};
+const order = Object.keys(labels);
+/** An empty section of another type proves nothing, because it is a selection or needs an optional grant. */
+const completeTypes: readonly CatalogSection['type'][] = ['trigger', 'job', 'rule', 'row security', 'index'];
+
+function describeEntry(type: CatalogSection['type'], { name, table, detail, definition }: CatalogEntry): string {
+  const subject = `${labels[type][0]} ${name}`;
+  if (type === 'missing grant') return `${subject} lacks ${detail} on ${table}`;
+  const code = definition && `: ${normalizeLine(definition.replace(/\s+/g, ' '), definitionLength)}`;
+  return [subject, table && ` on ${table}`, detail && ` (${detail})`, code].filter(Boolean).join('');
+}
+
+/** Describes a summary that has been masked. Each section gets its first line before any gets its second. */
+export function describeCatalog({ database, sections, unread }: CatalogSummary): string[] {
+  const sorted = sections.toSorted((a, b) => order.indexOf(a.type) - order.indexOf(b.type));
+  const lines = sorted.flatMap((section) =>
+    section.entries.map((entry, rank) => ({ section, rank, text: describeEntry(section.type, entry) })),
+  );
+  let length = 0;
+  const shown = lines
+    .toSorted((a, b) => a.rank - b.rank)
+    .filter(({ text }) => {
+      length += text.length;
+      return length <= maxLength;
+    });
+  const omitted = sorted.flatMap((section) => {
+    const count = section.count - shown.filter((line) => line.section === section).length;
+    return count > 0 ? `${labels[section.type][1]} (${count})` : [];
+  });
+  const absent = sorted.filter(({ type, count, unread }) => count === 0 && !unread && completeTypes.includes(type));
+  const failures = sorted.flatMap(({ type, unread }) => (unread ? `${labels[type][1]} (${unread})` : []));
+  return [
+    ...lines.filter((line) => shown.includes(line)).map(({ text }) => text),
+    omitted.length > 0 && `Not shown: more ${omitted.join(', ')}`,
+    absent.length > 0 &&
+      `${database ? `Database ${database}` : 'It'} has no ${absent.map(({ type }) => labels[type][1]).join(', no ')}`,
+    failures.length > 0 && `Not read: ${failures.join(', ')}`,
+    unread !== undefined && `The ${sections.length > 0 ? 'rest of the ' : ''}catalog was not read: ${unread}`,
+  ].filter((line) => line !== false);
+}
