@@ -34,7 +34,12 @@ function createRepository() {
   const dir = writeFiles({});
   const identity = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
   const raw = (...args: string[]) =>
-    execFileSync('git', [...identity, ...args], { cwd: dir, stdio: 'pipe', env: { PATH: process.env.PATH } });
+    execFileSync('git', [...identity, ...args], {
+      cwd: dir,
+      stdio: 'pipe',
+      maxBuffer: 16e6,
+      env: { PATH: process.env.PATH },
+    });
   const git = (...args: string[]) =>
     raw(...args)
       .toString()
@@ -160,7 +165,11 @@ function createGitHubApi({ git, ...repository }: Repository) {
           isFile ? { type: 'file', path: target, ...repository.read(ref, target) } : { type: 'symlink', path },
         );
       }
-      if (mode.startsWith('100')) return c.json({ type: 'file', path, ...repository.read(ref, path) });
+      if (mode.startsWith('100')) {
+        const { content, size } = repository.read(ref, path);
+        // GitHub leaves out the content of a file over 1 MB.
+        return c.json({ type: 'file', path, size, content: size > 1024 * 1024 ? '' : content });
+      }
       return c.json(
         repository.list(ref, path).map(({ name, type }) => ({ name, type: type === 'tree' ? 'dir' : 'file' })),
       );
