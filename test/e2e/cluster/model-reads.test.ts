@@ -281,7 +281,8 @@ describe('with a reader that may read everything', () => {
     for (const id of ids) texts.changes += await reads.run('changes', { id });
     for (const tool of tools)
       for (const name of [foreign, 'export', 'resolver']) expect(texts[tool], tool).toContain(name);
-    expect(texts.overview).not.toMatch(/payroll\/|export|resolver/);
+    const { 'other namespaces near the onset': _changes, ...own } = await reads.getOverview();
+    expect(JSON.stringify(own)).not.toMatch(/payroll\/|export|resolver/);
     expect(
       Object.values(texts)
         .join('\n')

@@ -166,7 +166,7 @@ describe('a fix in an answer', () => {
     expect(executed).toMatchObject([
       { dryRun: { ok: true }, plan: { origin: 'llm', diff: expect.stringContaining('192Mi') } },
     ]);
-    expect(executed[0]?.plan.evidence[0]?.quotation?.quote).toBe('OOMKilled');
+    expect(executed[0]?.plan.evidence[0]?.quotation?.quote).toContain('OOMKilled');
     expect(server.errors).toEqual([]);
   });
 

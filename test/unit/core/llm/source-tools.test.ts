@@ -225,6 +225,12 @@ describe('stored_logs', () => {
 });
 
 describe('mcp', () => {
+  test('gives each element of a long list a line that can be cited', async () => {
+    const errors = Array.from({ length: 40 }, (_, id) => ({ id, title: 'timeout' }));
+    const { text } = await call('mcp', buildMcpServer({ text: JSON.stringify(errors) }), {});
+    expect(text.split('\n')).toContain('{"id":30,"title":"timeout"},');
+  });
+
   test('sends and audits the same redacted arguments, the audit first', async () => {
     const seen: unknown[] = [];
     const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';

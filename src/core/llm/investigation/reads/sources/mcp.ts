@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { Json, parseJson } from '../../../../../contracts/common/json.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../../../../contracts/common/text.ts';
+import { maxQuoteLength } from '../../../../../contracts/llm/investigation.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import { maskJson, maskText } from '../../../../platform/common/masking.ts';
 import { parseUntrustedJson } from '../../../../platform/common/parse-json.ts';
@@ -100,7 +101,9 @@ function condenseOutput(output: string): string {
   const half = maxScannedLength / 2;
   const compact = compactJson(output);
   const scanned = compact.length > maxScannedLength ? `${compact.slice(0, half)}\n${compact.slice(-half)}` : compact;
-  const text = maskText(sanitizeText(scanned)).trim();
+  // Only the start of a cited line is quoted, so each element of a long list gets a line.
+  const masked = maskText(sanitizeText(scanned)).trim();
+  const text = masked.length > maxQuoteLength ? masked.replaceAll('},{', '},\n{') : masked;
   if (text.length <= maxObservationLength) return text;
   const tail = maxObservationLength / 4;
   return [
