@@ -1,11 +1,9 @@
-import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
-import { applyReview } from '../src/core/steps/apply-review.ts';
+import { applyAnswer } from '../src/core/steps/apply-answer.ts';
 import { checkDiagnosis } from '../src/core/steps/check-diagnosis.ts';
 import { checkTemporaryChange } from '../src/core/steps/check-temporary-change.ts';
 import { collectEvidence } from '../src/core/steps/collect-evidence.ts';
-import { planAnswer } from '../src/core/steps/plan-answer.ts';
 import { planRemediation } from '../src/core/steps/plan-remediation.ts';
-import { planRunbook } from '../src/core/steps/plan-runbook.ts';
+import { prepareConversation } from '../src/core/steps/prepare-conversation.ts';
 import { proveEdit } from '../src/core/steps/prove-edit.ts';
 import { recordReportedFix } from '../src/core/steps/record-reported-fix.ts';
 import { replan } from '../src/core/steps/replan.ts';
@@ -23,7 +21,7 @@ import { docker, prober } from '../src/runtime/aws/ports/probes.ts';
 import { renderer } from '../src/runtime/aws/ports/renderer.ts';
 import { objects } from '../src/runtime/aws/ports/s3.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
-import { clock, inventory, timer } from '../src/runtime/aws/ports/system.ts';
+import { clock, inventory, models, timer } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkCluster } from '../src/runtime/aws/self-test/cluster.ts';
 
@@ -32,11 +30,9 @@ const handleEvent = createStepHandler(
     collectEvidence,
     checkDiagnosis,
     checkTemporaryChange,
-    applyReasoning,
-    applyReview,
-    planRunbook,
+    applyAnswer,
+    prepareConversation,
     planRemediation,
-    planAnswer,
     replan,
     proveEdit,
     recordReportedFix,
@@ -50,6 +46,7 @@ const handleEvent = createStepHandler(
     objects,
     clusters,
     inventory,
+    models,
     secrets,
     git,
     renderer,

@@ -1,4 +1,4 @@
-import { investigateWithLlm } from '../src/core/steps/investigate-with-llm.ts';
+import { converse } from '../src/core/steps/converse.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { aws } from '../src/runtime/aws/ports/aws-resources.ts';
 import { clusters } from '../src/runtime/aws/ports/clusters.ts';
@@ -14,7 +14,7 @@ import { clock, inventory } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkModel } from '../src/runtime/aws/self-test/model.ts';
 
-const handleEvent = createStepHandler([investigateWithLlm], {
+const handleEvent = createStepHandler([converse], {
   clock,
   store,
   objects,

@@ -1,7 +1,5 @@
-import { adviseWithLlm } from '../src/core/steps/advise-with-llm.ts';
 import { reflect } from '../src/core/steps/reflect.ts';
 import { suggestEdit } from '../src/core/steps/suggest-edit.ts';
-import { triageWithLlm } from '../src/core/steps/triage-with-llm.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { llm } from '../src/runtime/aws/ports/llm.ts';
@@ -10,7 +8,7 @@ import { clock } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkModel } from '../src/runtime/aws/self-test/model.ts';
 
-const handleEvent = createStepHandler([triageWithLlm, adviseWithLlm, reflect, suggestEdit], {
+const handleEvent = createStepHandler([reflect, suggestEdit], {
   clock,
   store,
   objects,
@@ -18,5 +16,5 @@ const handleEvent = createStepHandler([triageWithLlm, adviseWithLlm, reflect, su
   llm,
 });
 
-/** Asks the LLM to triage an incident, reflect on a failed fix or suggest an edit in Git. */
+/** Asks the LLM to reflect on a fix, or to suggest an edit in Git. */
 export const handler = withSelfTest(checkModel('cheap'), { clock, settings, llm }, handleEvent);

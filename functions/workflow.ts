@@ -1,4 +1,3 @@
-import { applyAdvice } from '../src/core/steps/apply-advice.ts';
 import { closeIncident } from '../src/core/steps/close-incident.ts';
 import { closeRemediation } from '../src/core/steps/close-remediation.ts';
 import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
@@ -20,7 +19,6 @@ export const handler = createStepHandler(
   [
     triageIncident,
     diagnoseIncident,
-    applyAdvice,
     startRemediations,
     closeIncident,
     escalateIncident,

@@ -71,7 +71,7 @@ export const useIncident = (id: string, pollIntervalMs: number) =>
     refetchInterval: ({ state }) => (isSummaryExpected(state.data) ? 3000 : pollIntervalMs),
   });
 
-/** An LLM writes the summary shortly after an incident ends, and no event announces it. */
+/** Without an investigation, the summary needs a triage that can arrive after the incident ends. No event announces it. */
 const isSummaryExpected = (details: IncidentDetails | undefined): boolean =>
   details !== undefined &&
   details.summary === undefined &&

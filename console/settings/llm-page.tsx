@@ -12,7 +12,6 @@ const taskLabels: Record<LlmTask, string> = {
   triage: 'Triage alerts',
   investigation: 'Investigate incidents',
   question: 'Answer questions',
-  summary: 'Summarize incidents',
   reflection: 'Review failed fixes',
   drafting: 'Draft runbooks',
   editing: 'Suggest edits to files in Git',

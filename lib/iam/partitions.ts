@@ -70,7 +70,7 @@ const partitions = {
   knowledgeJobs: keys.knowledgeJob,
   uploadUsage: keys.uploadUsage,
   embeddingRun: keys.embeddingRun,
-  /** An incident's LLM calls, questions and results. Results take effect only after `apply-reasoning` validates them. */
+  /** An incident's LLM calls, questions and results. Results take effect only after `apply-answer` validates them. */
   llmResults: keys.llmIncidentUsage,
   /** The part of `llmResults` that is about probe reports. */
   enhancements: keys.enhancement,

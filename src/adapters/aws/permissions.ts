@@ -192,6 +192,7 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
   approvalKey: [{ actions: ['kms:GetPublicKey'], resource: 'ApprovalKey' }],
   auditSigner: [{ actions: signerActions, resource: 'AuditKey' }],
   site: [],
+  models: [],
   secretWriter: secretWriterPermissions,
   connectors: [
     { actions: ['secretsmanager:GetSecretValue'], resource: 'CredentialValues' },

@@ -2,7 +2,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
-import { formatSettingIssues } from '../../contracts/config/removed-fields.ts';
+import { defaultPromptTag, insertDefaultPrompt } from '../../contracts/config/llm.ts';
+import { describeRemovedField, formatSettingIssues } from '../../contracts/config/removed-fields.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
 import { readLimitedFile } from '../shared/limited-file.ts';
@@ -59,9 +60,16 @@ export function assertConfigDirectory(folder: string): void {
 
 /** Prompts are one Markdown file per task, because long text is hard to edit in JSON. */
 function readPrompts(folder: string, fallback: string): unknown {
+  if (readOptionalFile(join(folder, 'prompts', 'summary.md')) !== undefined)
+    throw new MendgateError(
+      'Unprocessable',
+      `${describeRemovedField('prompts.summary')}`,
+      `Delete prompts/summary.md in ${folder}.`,
+    );
   const entries = PromptName.options.map((task) => {
     const file = join('prompts', `${task}.md`);
-    const text = readOptionalFile(join(folder, file)) ?? readOptionalFile(join(fallback, file));
+    const [own, builtIn] = [folder, fallback].map((root) => readOptionalFile(join(root, file)));
+    const text = own?.includes(defaultPromptTag) ? insertDefaultPrompt(own, builtIn) : (own ?? builtIn);
     const prompt = settingSchemas.prompts.shape[task].safeParse(text);
     if (prompt.success) return [task, prompt.data];
     const problem = text === undefined ? 'the file is missing' : prompt.error.issues[0]?.message;

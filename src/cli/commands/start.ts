@@ -113,7 +113,7 @@ export const startCommand = defineCommand({
     new Option('--llm-provider <name>', 'LLM provider: openai, anthropic or bedrock').env('LLM_PROVIDER'),
     new Option('--llm-base-url <url>', 'Base URL of the LLM API (key: LLM_API_KEY)').env('LLM_BASE_URL'),
     new Option('--llm-model <name>', 'Model for investigation and planning').env('LLM_MODEL'),
-    new Option('--llm-cheap-model <name>', 'Model for triage and summaries').env('LLM_CHEAP_MODEL'),
+    new Option('--llm-cheap-model <name>', 'Model for triage and reflection').env('LLM_CHEAP_MODEL'),
     new Option('--embeddings <provider>', 'Embeddings for knowledge search: local, bedrock, openai or off').default(
       'local',
     ),

@@ -102,14 +102,23 @@ function findTemplateError(text: string): string | undefined {
   return openSections.length === 0 ? undefined : `the section ${openSections.at(-1)} is not closed`;
 }
 
+/** The most characters of a prompt. */
+export const maxPromptLength = 20_000;
+/** Stands for the default of a prompt, so that a team can add to it and still get the default of a later release. */
+export const defaultPromptTag = '{{default}}';
+
+/** Puts the default of a prompt in place of its tag. */
+export const insertDefaultPrompt = (prompt: string, fallback = ''): string =>
+  prompt.replace(defaultPromptTag, () => fallback.trim()).trim();
+
 const Template = z
   .string()
   .min(1)
-  .max(20_000)
+  .max(maxPromptLength)
   .superRefine((text, context) => {
     const error = findTemplateError(text);
     if (error !== undefined) context.addIssue({ code: 'custom', message: `invalid Mustache template: ${error}` });
   });
 
-/** The system prompt of each task, as a Mustache template. The defaults are the files `prompts/<task>.md`. */
+/** The system prompt of each task, as a Mustache template. The defaults are the files `prompts/<task>.md`, and `{{default}}` inserts one. */
 export const Prompts = z.strictObject(toShape(PromptName.options, Template));

@@ -6,6 +6,8 @@ const replacements: Readonly<Record<string, string>> = {
   'autonomy.alwaysSafe': 'write an approval rule on plan.action and target.name instead',
   'autonomy.mayWaiveDefaultBand': 'add a last approval rule with the condition true and mayBeWaived instead',
   'history.customResources': 'delete it, because every custom resource that the reader may list is recorded',
+  'llm.tasks.summary': 'delete it, because the tasks investigation and triage supply the summary',
+  'prompts.summary': 'move its instructions to the prompts planning and triage, which supply the summary',
   'recovery.gapFactor': 'delete it, because minRequests and stabilityWindowSeconds decide how long a fix is verified',
 };
 

@@ -128,6 +128,7 @@ export const environmentByPort: Readonly<Partial<Record<PortName, readonly Envir
   knowledge: ['OPENSEARCH_ENDPOINT', 'OPENSEARCH_SERVICE', 'OPENSEARCH_REGION', 'OPENSEARCH_INDEX_PREFIX'],
   embedder: ['EMBEDDING_MODEL', 'EMBEDDING_BASE_URL'],
   llm: ['LLM_PROVIDER', 'LLM_MODEL', 'LLM_CHEAP_MODEL', 'LLM_BASE_URL'],
+  models: ['LLM_PROVIDER', 'LLM_MODEL'],
   websockets: ['WEBSOCKET_ENDPOINT'],
   connectionTester: ['CONNECTION_TESTER'],
   connectors: ['CONNECTION_TESTER'],

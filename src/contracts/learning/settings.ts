@@ -9,6 +9,8 @@ export const LearningSettings = z.strictObject({
   reflection: z.strictObject({
     /** Whether a reflection has up to one, three or five insights. */
     depth: z.enum(['shallow', 'medium', 'deep']),
+    /** Whether an LLM also reflects on a fix that worked. Otherwise it is asked only about one that failed. */
+    afterSuccess: z.boolean().optional(),
   }),
   suggestAutonomy: z.strictObject({
     /** Autonomy is suggested for a fix when the lower bound of its success rate reaches this. */

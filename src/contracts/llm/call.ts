@@ -4,7 +4,6 @@ import { Instant } from '../common/time.ts';
 /** What an LLM is used for. Each task has its own settings and prompt. */
 export const LlmTask = z.enum([
   'triage',
-  'summary',
   'investigation',
   'probing',
   'hypothesis',

@@ -10,6 +10,10 @@ const seconds = z.number();
 const AgentLimit = AgentStatus.exclude(['answered', 'unavailable', 'failed']);
 export type AgentLimit = z.infer<typeof AgentLimit>;
 
+/** The first `length` entries of a conversation, from which another one branches off. */
+const ConversationParent = z.strictObject({ conversation: z.string(), length: z.int().min(1) });
+export type ConversationParent = z.infer<typeof ConversationParent>;
+
 /** One entry of an agent's conversation. Entries are only appended, and only a claim is ever replaced. */
 export const ConversationEntry = z.discriminatedUnion('type', [
   /** An attempt is producing this entry. Another attempt may take over after `until`. */
@@ -22,7 +26,13 @@ export const ConversationEntry = z.discriminatedUnion('type', [
     at: Instant,
     task: LlmTask,
     input: z.string(),
+    /** The evidence that is new. `unchanged` has the IDs of the rest, which came with earlier messages. */
     observations: z.array(Observation),
+    unchanged: z.array(z.string()).optional(),
+    /** A hash of what the model was allowed to see. */
+    access: z.string().optional(),
+    /** Set on the first entry of a branch. */
+    parent: ConversationParent.optional(),
   }),
   z.strictObject({
     type: z.literal('reply'),

@@ -156,6 +156,8 @@ export const InvestigationResult = z.strictObject({
   steps: z.array(AgentStep),
   observations: z.array(Observation),
   finding: ProposedFinding.nullable(),
+  /** The model that replied last. */
+  model: z.string().optional(),
   /** Absent if the model gave no answer. */
   assessment: Assessment.optional(),
   /** Absent if the result must not be used for another investigation, as after a failure. */

@@ -24,9 +24,9 @@ export const LlmTriage = Triage.omit({ actionable: true, reasons: true }).extend
 });
 export type LlmTriage = z.infer<typeof LlmTriage>;
 
-/** The triage result as the LLM step stores it. `clusterState` is the digest of the evidence that it is based on. */
+/** The result of a separate request for a triage. `basis` is a hash of the findings that it is about. */
 export const LlmTriageResult = z.strictObject({
-  clusterState: z.string(),
+  basis: z.string(),
   triage: LlmTriage.optional(),
   failure: z.string().optional(),
 });
@@ -56,6 +56,15 @@ export const Reasoning = z.strictObject({
 });
 export type Reasoning = z.infer<typeof Reasoning>;
 nameSchema({ Reasoning }, 'What the knowledge base and the LLM added to an incident.');
+
+/** The reasoning of an incident for which nothing was retrieved. */
+export const emptyReasoning: Reasoning = {
+  citations: [],
+  planCitations: {},
+  similarFixes: [],
+  solutions: [],
+  notes: [],
+};
 
 const jobScope = { tenant: z.string(), incident: z.string() };
 /** A message on the `llmJobs` queue. */

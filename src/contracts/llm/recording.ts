@@ -15,3 +15,9 @@ export const isRecordingOf = (
   recording: string | undefined,
   { cluster, namespace }: { cluster?: string | undefined; namespace?: string | undefined },
 ): boolean => cluster === simulatedClusterId && namespace !== undefined && recording === toRecordingName(namespace);
+
+/** Whether a model is configured, or a recording stands in for one at the location of an incident. */
+export const hasModelFor = (
+  { models, recording }: { models: object | undefined; recording?: string },
+  location: Parameters<typeof isRecordingOf>[1],
+): boolean => models !== undefined || isRecordingOf(recording, location);

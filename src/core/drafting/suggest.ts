@@ -33,6 +33,7 @@ import { hashJson } from '../platform/store/hash.ts';
 import { draftOutboxId, keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
+import { getResourceMode } from '../policy/autonomy.ts';
 import { loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { buildFromPage, buildFromPlan, buildFromProposal, type DraftBody, getSourceId } from './build.ts';
 import { findPauseReason, pendingResult } from './jobs.ts';
@@ -181,16 +182,26 @@ async function suggestFromKnowledge(
     return best.relevance >= context.settings.minSimilarity ? drafted : { kind: 'none', reason };
   }
   const sources = [...new Set([best, ...topics.filter(isRecord)])];
-  const draft = await draftFromTopics(ports, context.details, { problem, best, sources, basis });
+  const draft = await draftFromTopics(ports, context, { problem, best, sources, basis });
   return 'kind' in draft ? draft : toSuggestion(draft, context);
+}
+
+/** A draft costs two requests to the strong model. Only Assistant mode, whose purpose is drafts, pays for them unasked. */
+async function mayUseModel({ llm, settings }: DraftPorts, { request, details }: Context): Promise<boolean> {
+  if (llm.models === undefined) return false;
+  const { tenant, cluster = '', namespace, workload, resource } = details.incident;
+  const autonomy = (await settings.read(tenant, 'autonomy')).value;
+  const mode = getResourceMode(autonomy, cluster, { namespace, name: workload ?? resource?.name });
+  return request !== undefined || mode === 'assistant';
 }
 
 async function draftFromTopics(
   ports: DraftPorts,
-  { incident, alerts }: IncidentDetails,
+  context: Context,
   { problem, best, sources, basis }: { problem: Problem; best: Topic; sources: Topic[]; basis: string },
 ): Promise<Draft | Suggestion> {
-  const reply = ports.llm.models && (await requestInstructions(ports, incident, problem, sources));
+  const { incident, alerts } = context.details;
+  const reply = (await mayUseModel(ports, context)) && (await requestInstructions(ports, incident, problem, sources));
   const written = reply && 'instructions' in reply ? reply : undefined;
   if (written && written.topic === undefined)
     return { kind: 'none', reason: explainNoSteps(best, 'has no steps for this problem, according to the LLM') };

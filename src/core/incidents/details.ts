@@ -15,6 +15,7 @@ import { listItems, loadItem } from '../platform/store/read.ts';
 import { anyRequest, schemas } from '../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadTemporaryChanges } from '../temporary-changes/records.ts';
+import { addSeparateTriage, deriveSummary } from './answers/triage.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
 import type { OverviewFacts } from './overview/facts.ts';
@@ -48,10 +49,15 @@ export async function loadIncidentDetails(store: Store, incident: Incident, site
     }),
   );
   const counts = new Map(repeats);
+  const overview = await summarize(store, facts, true);
+  const reasoning = await addSeparateTriage(store, incident, records.reasoning);
+  const summary = deriveSummary(incident, overview, reasoning?.triage);
   return {
     ...records,
+    ...(reasoning && { reasoning }),
+    ...(summary && { summary }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
-    overview: await summarize(store, facts, true),
+    overview,
     controls: listControls(facts),
     verifications: toVerificationViews(facts.verifications),
   };
@@ -94,9 +100,8 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
       loadIncidentOperations(store, incident.tenant, incident.id, listItems),
     ]);
   const isChecked = ['waiting', 'escalated'].includes(incident.status);
-  const [reasoning, summary, draft, changes, scanUsage, reading, checks] = await Promise.all([
+  const [reasoning, draft, changes, scanUsage, reading, checks] = await Promise.all([
     loadItem(store, schemas.reasoning, keys.reasoning(incident.tenant, incident.id)),
-    loadItem(store, schemas.summary, keys.summary(incident.tenant, incident.id, incident.investigation?.number)),
     loadItem(store, schemas.draftJob, keys.draftJob(incident.tenant, incident.id)),
     loadIncidentChanges(store, incident),
     loadItem(store, schemas.scanUsage, keys.scanUsage(incident.tenant, incident.id)),
@@ -128,7 +133,6 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
       ),
     ),
     ...(reasoning && { reasoning: reasoning.value }),
-    ...(summary && { summary: summary.value }),
     ...(draft?.value.result.runbook && { draft: draft.value.result }),
     ...(scanUsage && { scanUsage: scanUsage.value }),
     ...(reading && { reading: reading.value }),

@@ -138,7 +138,7 @@ const buildReplySchema = (strategies: string[]) =>
   });
 type Reply = z.infer<ReturnType<typeof buildReplySchema>>;
 
-/** Asks an LLM why a fix failed. A low-quality reply is sent back with its defects, up to `maxCycles` replies in all. */
+/** Asks an LLM why a fix failed or worked. A low-quality reply is sent back with its defects, up to `maxCycles` replies in all. */
 export async function reflectWithLlm(
   ports: LlmPorts & Pick<Ports, 'objects'>,
   { tenant, incident }: Episode,

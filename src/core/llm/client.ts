@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { LlmSettings } from '../../contracts/config/llm.ts';
+import { insertDefaultPrompt, type LlmSettings } from '../../contracts/config/llm.ts';
 import { parseModelList } from '../../contracts/llm/bedrock-model.ts';
 import {
   type LlmCall,
@@ -161,7 +161,7 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   const tiers = isReplay ? { cheap: [recording], strong: [recording] } : ports.llm.models;
   if (tiers === undefined) return { ok: false, failure: notConfigured };
   const { tenant, task } = request;
-  const [{ value: settings }, { value: prompts }, { value: guardrails }] = await Promise.all([
+  const [{ value: settings }, prompts, { value: guardrails }] = await Promise.all([
     ports.settings.read(tenant, 'llm'),
     ports.settings.read(tenant, 'prompts'),
     ports.settings.read(tenant, 'guardrails'),
@@ -170,7 +170,9 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   const models = preferred === undefined || isReplay ? tiers[tier] : parseModelList(preferred);
   if (!enabled)
     return fail('disabled', `the LLM task ${task} is disabled`, `Set tasks.${task}.enabled in the llm setting.`);
-  const template = (request.prompts ?? [task]).map((name) => prompts[name].trim()).join('\n\n');
+  const template = (request.prompts ?? [task])
+    .map((name) => insertDefaultPrompt(prompts.value[name], prompts.overridden?.[name]))
+    .join('\n\n');
   // Redacting the rendered text would damage lines such as `missing-secret: <title>`.
   const system = renderSystemPrompt(redactText(template), redactJson({ ...request.variables, guardrails }));
   const taskDeadline = addSeconds(ports.clock.now(), deadlineSeconds);

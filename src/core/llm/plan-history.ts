@@ -26,16 +26,21 @@ const maxPlans = 10;
 const maxOutputs = 3;
 const maxPartLength = 500;
 
-/** Lists the latest plans, oldest first. */
-const listProposals = ({ proposals }: PlanHistory): Proposal[] =>
-  proposals
+/** Lists the latest plans, and every earlier one that was rejected or has run, oldest first. */
+const listProposals = (history: PlanHistory): Proposal[] =>
+  history.proposals
     .toSorted(
       (a, b) =>
         compareByTime({ at: a.createdAt }, { at: b.createdAt }) ||
         a.attempt - b.attempt ||
         a.alternative - b.alternative,
     )
-    .slice(-maxPlans);
+    .filter(
+      (proposal, index, all) =>
+        index >= all.length - maxPlans ||
+        proposal.status === 'rejected' ||
+        listOperations(proposal, history).length > 0,
+    );
 
 /** Lists what was recorded about the steps of a plan. Its final steps only report how the incident has ended. */
 const listOperations = ({ id, plan }: Proposal, { operations }: PlanHistory): OperationRecord[] =>

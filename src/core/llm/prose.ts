@@ -34,7 +34,6 @@ const explanationFields: Partial<Record<LlmTask, readonly string[]>> = {
   investigation: ['reason', 'summary', 'title', 'statements', 'ruledOut'],
   hypothesis: ['statements', 'explanation'],
   triage: ['summary', 'likelyCause'],
-  summary: ['statements'],
   reflection: ['insights'],
 };
 

@@ -5,9 +5,10 @@ import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
-import { getAlertState } from '../../contracts/incidents/incident.ts';
+import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
+import { maskText } from '../platform/common/masking.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { describeOutputs, describePlans } from './plan-history.ts';
 import { buildIdSchema } from './structured-output.ts';
@@ -39,14 +40,10 @@ export function listSources(
   citations: readonly Citation[],
   sendLogs: boolean,
 ): EvidenceLine[] {
-  const { title, cluster, namespace, workload, openedAt, status, reason } = details.incident;
   const diagnosis =
     details.incident.diagnosis && (sendLogs ? details.incident.diagnosis : omitLogQuotes(details.incident.diagnosis));
-  // The reason for a status can quote a log.
-  const quote = (text: string) => (sendLogs ? text : 'details withheld');
-  const location = [cluster, namespace, workload].filter(Boolean).join('/');
   const records: Source[] = [
-    { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${quote(reason)}` },
+    describeIncident(details.incident, sendLogs),
     ...details.alerts.slice(0, maxRecords).map(({ alert, ...record }) => ({
       from: `alert ${alert.title} (${getAlertState(record)})`,
       message: `${alert.description ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
@@ -70,7 +67,29 @@ export function listSources(
         ...(gap.observations ?? []).slice(0, maxEvidenceLines),
       ]),
     ...describeRemediations(details, sendLogs),
+    ...(details.incident.comments?.latest ?? [])
+      .slice(-maxRecords)
+      .map(({ at, text }) => ({ from: "a user's comment", message: `${at}: ${maskText(text)}` })),
   ];
+  return labelSources(records, citations, sendLogs);
+}
+
+/** Like {@link listSources}, for a model that has the other records: it lists only the incident's status and the passages. */
+export const listStatusSources = (
+  incident: Incident,
+  citations: readonly Citation[],
+  sendLogs: boolean,
+): EvidenceLine[] => labelSources([describeIncident(incident, sendLogs)], citations, sendLogs);
+
+function describeIncident(incident: Incident, sendLogs: boolean): Source {
+  const { title, cluster, namespace, workload, openedAt, status } = incident;
+  const location = [cluster, namespace, workload].filter(Boolean).join('/');
+  // The reason for a status can quote a log.
+  const reason = sendLogs ? incident.reason : 'details withheld';
+  return { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${reason}` };
+}
+
+function labelSources(records: readonly Source[], citations: readonly Citation[], sendLogs: boolean): EvidenceLine[] {
   return [
     ...records.map((record, index) => ({ ...record, id: `S${index + 1}` })),
     ...citations
@@ -85,10 +104,9 @@ export function listSources(
 
 function describeRemediations(details: IncidentDetails, sendLogs: boolean): Source[] {
   const { decisions, reasoning } = details;
-  const plans = [
-    ...describePlans(details, sendLogs).slice(-maxRecords),
-    ...describeOutputs(details, sendLogs, maxSourceLength),
-  ].map(({ from, text }) => ({ from, message: text }));
+  const plans = [...describePlans(details, sendLogs), ...describeOutputs(details, sendLogs, maxSourceLength)].map(
+    ({ from, text }) => ({ from, message: text }),
+  );
   const reviews = decisions.map(({ verdict, at, reason = '' }) => ({
     from: 'decision',
     message: `${verdict} at ${at}. ${reason}`.trim(),

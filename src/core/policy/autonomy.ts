@@ -1,9 +1,10 @@
-import type { Resource } from '../../contracts/common/resource.ts';
 import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { describeAskingRule, findAskingRule } from './asking-rules.ts';
 import { findNeedForApproval } from './evaluate.ts';
 import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
+
+type Location = { namespace?: string | undefined; name?: string | undefined };
 
 /** Applies the operating mode and earned autonomy. */
 export const applyAutonomy: Stage = (decision, rules, input) => {
@@ -39,7 +40,7 @@ function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRule
   return exception === undefined ? conclude('allow', waiver) : conclude('needs_approval', exception);
 }
 
-function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: string, resource: Resource): boolean {
+function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: string, resource: Location): boolean {
   const pairs = [
     [cluster, actualCluster],
     [namespace, resource.namespace],
@@ -48,10 +49,14 @@ function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: s
   return pairs.every(([wanted, actual]) => wanted === undefined || wanted === actual);
 }
 
+/** Returns the operating mode of one resource. */
+export const getResourceMode = (settings: AutonomySettings, cluster: string, resource: Location): OperatingMode =>
+  settings.overrides.find((item) => matches(item, cluster, resource))?.mode ?? settings.mode;
+
 /** The most cautious mode among the failing resource and everything that the plan changes. */
 export function getMode(settings: AutonomySettings, { facts, record }: DecisionInput): OperatingMode {
-  const modes = [record.failing, record.target, ...record.changed].map(
-    (resource) => settings.overrides.find((item) => matches(item, record.cluster, resource))?.mode ?? settings.mode,
+  const modes = [record.failing, record.target, ...record.changed].map((resource) =>
+    getResourceMode(settings, record.cluster, resource),
   );
   if (facts.chosen?.hasChosenTarget) modes.push(settings.mode);
   return (['assistant', 'supervised'] as const).find((mode) => modes.includes(mode)) ?? 'autonomous';

@@ -87,12 +87,14 @@ async function checkCluster({ store, objects, inventory }: TestPorts, incident: 
   return failed(`cluster ${cluster} could not be read: ${pods?.is === 'unknown' ? pods.reason : reason}`, fix);
 }
 
-async function checkModel({ store, site }: TestPorts, { tenant, id }: Incident): Promise<Result> {
+async function checkModel({ store, site }: TestPorts, { tenant, id, status }: Incident): Promise<Result> {
   if (!site.getConfig().llm) return skipped('none is configured');
-  const { triage, failure } = (await loadItem(store, schemas.llmTriage, keys.llmTriage(tenant, id)))?.value ?? {};
+  const stored = await loadItem(store, schemas.llmTriage, keys.llmTriage(tenant, id));
+  if (stored === undefined && status === 'escalated') return pending('the model has not answered yet', runDoctor);
+  const { triage, failure } = stored?.value ?? {};
   if (triage !== undefined) return passed(`${triage.model} assessed the alert`);
   if (failure !== undefined) return failed(failure, "Check the model's name, the API key and the budget.");
-  return skipped('it was not asked, because an earlier step failed or its triage task is disabled');
+  return skipped('it was not asked, because the incident was closed or its triage task is disabled');
 }
 
 async function checkNotifications(ports: TestPorts, incident: Incident): Promise<TestAlertCheck[]> {

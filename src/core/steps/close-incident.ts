@@ -14,11 +14,11 @@ export const closeIncident = defineStep({
     const { tenant, incident, now } = input;
     const origin = fromStep('close-incident', now);
     const receipt = getStepIdempotencyKey('close-incident', input);
-    return commit<{ branch: 'closed' | 'stale' }>(store, { tenant, incident, receipt }, async () => {
+    return commit<{ branch: 'closed' | 'untriaged' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
       const { dirty, flapping, reason, triage } = stored.value;
       // A new alert joined and must be investigated first.
-      if (dirty) return { output: { branch: 'stale' } };
+      if (dirty) return { output: { branch: 'untriaged' } };
       const output = { branch: 'closed' } as const;
       if (flapping && triage?.actionable) {
         const escalation = await buildEnding(

@@ -18,11 +18,11 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 const maxOutageSeconds = 300;
 const noticeableSeconds = 10;
 
-/** `clusterState` is null if the step must run again: after other investigations' reads, or once the cluster is back. */
-type Result =
-  | { clusterState: string | null }
-  | { clusterState: null; isStalled: true }
-  | { clusterState: null; waitSeconds: number };
+/** The waits for another investigation's read, and for a cluster that is slow or whose circuit is open. */
+const retrySeconds = { busy: 1, stalled: 10 };
+
+/** After a wait, the step must run again. */
+type Result = { clusterState: string } | { waitSeconds: number };
 
 /** Adds the cluster state to the incident. */
 export const collectEvidence = defineStep({
@@ -37,8 +37,7 @@ export const collectEvidence = defineStep({
     if ('waitSeconds' in turn) return waitForAws(ports, before, turn.waitSeconds);
     const read = turn.result;
     if (read instanceof NotSentError) return waitForCluster(ports, before, read);
-    if (read === 'busy') return { clusterState: null };
-    if (read === 'stalled') return { clusterState: null, isStalled: true };
+    if (read === 'busy' || read === 'stalled') return { waitSeconds: retrySeconds[read] };
     const { state, shared, alertQueries } = read;
     const { sha256, at, bytes, reads, evidenceGaps } = state;
     return commit<{ clusterState: string }>(
@@ -83,7 +82,7 @@ async function waitForCluster(
   const { cluster, investigation, openedAt } = stored.value;
   if (secondsBetween(investigation?.startedAt ?? openedAt, clock.now()) > maxOutageSeconds) throw refusal;
   await showReason(store, stored, `cluster ${cluster} is not responding; the investigation continues when it does`);
-  return { clusterState: null, isStalled: true };
+  return { waitSeconds: retrySeconds.stalled };
 }
 
 /** Shows on the incident why it waits, unless that is only for a moment. */
@@ -98,7 +97,7 @@ async function waitForAws(
       stored,
       'it waits for other incidents, so that Mendgate stays within the API quotas of AWS',
     );
-  return { clusterState: null, waitSeconds };
+  return { waitSeconds };
 }
 
 /** After a conflict, the next attempt writes it. */

@@ -16,17 +16,19 @@ import { defineStep, getStepIdempotencyKey } from './step.ts';
 export const escalateIncident = defineStep({
   id: 'escalate-incident',
   name: 'Escalate incident',
-  input: z.strictObject({ ...StepInput.shape, state: z.unknown() }),
+  input: z.strictObject({ ...StepInput.shape, state: InvestigationState.default({}) }),
   async run(ports, input) {
     const { store } = ports;
     const { tenant, incident, now } = input;
+    const { followUp, question } = input.state;
     const receipt = getStepIdempotencyKey('escalate-incident', input);
     return commit<{ status: 'escalated' | 'obsolete' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireIncident(store, input);
-      if (!isInvestigatedBy(stored.value, input.execution)) return { output: { status: 'obsolete' } };
+      // A failure to plan the fix from a question leaves the incident as it was.
+      if (question !== undefined || !isInvestigatedBy(stored.value, input.execution))
+        return { output: { status: 'obsolete' } };
       const failure = describeWorkflowFailure(input.state);
       const latest = failure ?? stored.value.reason;
-      const followUp = InvestigationState.safeParse(input.state).data?.followUp;
       const reason = followUp ? `after another investigation: ${latest}` : latest;
       const needsNoAction = failure === undefined && concludesNoAction(stored.value);
       const afterFix = failure === undefined ? await findEndingAfterFix(store, stored.value, reason, now) : undefined;

@@ -1,23 +1,24 @@
-import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import { LlmJob } from '../../contracts/llm/reasoning.ts';
 import { EnhancementJob } from '../../contracts/probes/schedule.ts';
 import { suggestRunbook } from '../drafting/suggest.ts';
+import { getTriageBasis, needsTriage } from '../incidents/answers/triage.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { processQuestion } from '../incidents/questions/answer.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { maySendLogs } from '../knowledge/log-documents.ts';
 import { listSources } from '../llm/sources.ts';
-import { requestSummary } from '../llm/summary.ts';
+import { requestTriage } from '../llm/triage.ts';
 import { keys } from '../platform/store/keys.ts';
-import { requireItem } from '../platform/store/read.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { processEnhancement } from '../probes/services/enhancement.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 type JobPorts = StepPorts<'process-llm-job'>;
 
-/** Answers a question, summarizes an ended incident, drafts a runbook or enhances a probe report, each only once. */
+/** Answers a question, triages an incident that the model does not investigate, drafts a runbook or enhances a probe report, each only once. */
 export const processLlmJob = defineStep({
   id: 'process-llm-job',
   name: 'Process LLM job',
@@ -26,31 +27,26 @@ export const processLlmJob = defineStep({
     if (job.kind === 'probe-report') await processEnhancement(ports, job);
     else if (job.kind === 'question') await processQuestion(ports, job);
     else {
-      if (job.kind === 'summary' && ports.llm.models !== undefined)
-        await summarize(ports, await loadDetails(ports, job));
-      await suggestRunbook(ports, (await requireIncident(ports.store, job)).value);
+      const incident = (await requireIncident(ports.store, job)).value;
+      if (job.kind === 'summary' && ports.llm.models !== undefined) await storeTriage(ports, incident);
+      await suggestRunbook(ports, incident);
     }
     return null;
   },
 });
 
-async function loadDetails({ store }: JobPorts, { tenant, incident }: LlmJob): Promise<IncidentDetails> {
-  const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
-  return loadIncidentDetails(store, stored.value);
-}
-
-async function summarize(ports: JobPorts, details: IncidentDetails): Promise<void> {
-  if (details.summary !== undefined) return;
-  const { incident } = details;
+async function storeTriage(ports: JobPorts, incident: Incident): Promise<void> {
+  const { store } = ports;
+  const key = keys.llmTriage(incident.tenant, incident.id);
+  const stored = await loadItem(store, schemas.llmTriage, key);
+  const basis = getTriageBasis(incident);
+  // A repeated job must not pay for a second answer about the same findings.
+  if (stored?.value.basis === basis) return;
+  const details = await loadIncidentDetails(store, incident);
+  if (!needsTriage(details)) return;
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
-  const sources = listSources(details, selectRelevantFindings(incident), [], sendLogs);
-  const result = await requestSummary(ports, incident, sources);
-  if ('answer' in result)
-    await ports.store.write([
-      createItem(
-        schemas.summary,
-        keys.summary(incident.tenant, incident.id, incident.investigation?.number),
-        result.answer,
-      ),
-    ]);
+  const sources = listSources(details, selectRelevantFindings(incident), details.reasoning?.citations ?? [], sendLogs);
+  const result = await requestTriage(ports, incident, sources);
+  // Ignore a conflict: a concurrent attempt has stored its result.
+  await store.write([upsertItem(schemas.llmTriage, key, stored, { basis, ...result })]);
 }

@@ -1,21 +1,17 @@
-import { adviseWithLlm } from './advise-with-llm.ts';
-import { applyAdvice } from './apply-advice.ts';
-import { applyReasoning } from './apply-reasoning.ts';
-import { applyReview } from './apply-review.ts';
+import { applyAnswer } from './apply-answer.ts';
 import { closeIncident } from './close-incident.ts';
 import { closeRemediation } from './close-remediation.ts';
 import { collectEvidence } from './collect-evidence.ts';
+import { converse } from './converse.ts';
 import { diagnoseIncident } from './diagnose-incident.ts';
 import { dryRunPlan } from './dry-run-plan.ts';
 import { escalateIncident } from './escalate-incident.ts';
 import { evaluatePolicyStep } from './evaluate-policy.ts';
 import { executePlan } from './execute-plan.ts';
-import { investigateWithLlm } from './investigate-with-llm.ts';
 import { learn } from './learn.ts';
 import { observeOutcome } from './observe-outcome.ts';
-import { planAnswer } from './plan-answer.ts';
 import { planRemediation } from './plan-remediation.ts';
-import { planRunbook } from './plan-runbook.ts';
+import { prepareConversation } from './prepare-conversation.ts';
 import { proveEdit } from './prove-edit.ts';
 import { readDecision } from './read-decision.ts';
 import { recordReportedFix } from './record-reported-fix.ts';
@@ -29,7 +25,6 @@ import { runSelfTest } from './run-self-test.ts';
 import { startRemediations } from './start-remediations.ts';
 import { suggestEdit } from './suggest-edit.ts';
 import { triageIncident } from './triage-incident.ts';
-import { triageWithLlm } from './triage-with-llm.ts';
 import { verifyRecovery } from './verify-recovery.ts';
 import { waitForApproval } from './wait-for-approval.ts';
 import { watchUserSteps } from './watch-user-steps.ts';
@@ -40,16 +35,11 @@ export const workflowSteps = [
   collectEvidence,
   diagnoseIncident,
   retrieveKnowledge,
-  triageWithLlm,
-  investigateWithLlm,
-  applyReasoning,
-  planRunbook,
+  prepareConversation,
+  converse,
+  applyAnswer,
   planRemediation,
-  planAnswer,
   startRemediations,
-  adviseWithLlm,
-  applyAdvice,
-  applyReview,
   closeIncident,
   escalateIncident,
   dryRunPlan,

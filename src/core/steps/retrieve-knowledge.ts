@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { formatCount } from '../../contracts/common/text.ts';
-import type { Reasoning } from '../../contracts/llm/reasoning.ts';
-import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../incidents/proposals/citations.ts';
+import { emptyReasoning, type Reasoning } from '../../contracts/llm/reasoning.ts';
+import { listCauses, listCitations, retrieveCitations } from '../incidents/proposals/citations.ts';
 import { hasExecutableFix } from '../incidents/relevant-findings.ts';
 import { buildFailureNote, StepInput } from '../incidents/workflow-state.ts';
 import { getDataset } from '../learning/fixes.ts';

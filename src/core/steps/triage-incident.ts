@@ -7,7 +7,7 @@ import { StepInput } from '../incidents/workflow-state.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { queueAnnouncement, queueFollowUp, queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItems } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
@@ -61,7 +61,7 @@ export const triageIncident = defineStep({
   },
 });
 
-/** The execution ends here, and the user's feedback starts the next one. */
+/** The execution ends here, and the user's feedback starts the next one. The reviewer also gets the model's triage. */
 async function requestReview(
   store: Store,
   stored: Stored<Incident>,
@@ -78,6 +78,7 @@ async function requestReview(
       message: reason,
       audience: 'approvers',
     }),
+    queueFollowUp('summarize', { tenant: input.tenant, incident: input.incident, at: input.now }, input.execution),
     await queueReconciliation(store, input),
   ];
 }

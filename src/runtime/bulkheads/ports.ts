@@ -106,7 +106,7 @@ const guardClusters: Guard<Ports['clusters']> = (clusters, bulkheads) => {
 const readPriorities: Readonly<Record<string, ReadPriority>> = {
   'collect-evidence': 'diagnosis',
   'check-diagnosis': 'diagnosis',
-  'investigate-with-llm': 'diagnosis',
+  converse: 'diagnosis',
   'process-llm-job': 'diagnosis',
   'execute-plan': 'execution',
   'roll-back': 'execution',

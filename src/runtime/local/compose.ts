@@ -27,6 +27,7 @@ import { withLockRetries } from '../../adapters/store/sqlite/retry.ts';
 import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
 import { createEngine, type Execution } from '../../asl/index.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import { hasModelFor } from '../../contracts/llm/recording.ts';
 import { createConnectionLookup, createEncryptedValues } from '../../core/platform/access/connections/lookup.ts';
 import { createEvidenceLookup } from '../../core/platform/access/evidence-sources/stored.ts';
 import type { SnsVerifier } from '../../core/platform/ports/aws.ts';
@@ -186,6 +187,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     evidenceSetup: createEvidenceSetup(credentialValues),
     ...createProbePorts(dependencies.hostAccess),
     llm: dependencies.llm ?? disabledLlm,
+    models: { isAvailableFor: (incident) => hasModelFor(ports.llm, incident) },
     settings: createSettingsReader(store, dependencies.config),
     knowledge: dependencies.knowledge ?? createSqliteKnowledgeIndex(':memory:'),
     embedder: dependencies.embedder ?? disabledEmbedder,

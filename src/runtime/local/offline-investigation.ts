@@ -22,7 +22,6 @@ export async function investigateOffline(
       ...request,
       tenant,
       incident,
-      conversation: 'offline',
       message: 'opening',
     });
     if (result.status === 'paused') throw new Error('an investigation without a pause time or another attempt paused');

@@ -50,15 +50,14 @@ test('model output is labeled and shown as plain text, with its prompts and cost
 
   await openSettings(page, 'Integrations');
   await page.getByRole('link', { name: 'Budget and usage' }).click();
-  await page.getByRole('row', { name: 'cheap 1 100 20 $0.0002 $0.002 $0.0018 (90%)' }).waitFor();
+  await page.getByRole('row', { name: 'strong 4 400 80 $0.008' }).waitFor();
   await page.getByRole('link', { name: incident }).click();
 
   await page.getByRole('tab', { name: 'Overview' }).click();
   await page.getByRole('button', { name: 'Approve' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
-  // The summary is written after the recovery, and has the same text as the answer.
   await page.getByRole('heading', { name: 'Summary' }).waitFor();
-  await page.getByText(`The container ran out of memory. ${markup}`).nth(1).waitFor();
+  await page.getByText(`The cart pods keep restarting. ${markup}`).waitFor();
   expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
   await page.goto(`${server.address}/analytics/fixes`);
   await page.getByRole('row', { name: /memory limit exceeded.*1 of 1 \(100%\)/ }).waitFor();

@@ -21,17 +21,7 @@ import {
 /** HTML and Markdown that the console must show as plain text. It has no host, because an unknown one would be marked. */
 export const markup = '<img src="/evil/a"> [fix](/evil/b)';
 
-const triage = {
-  severity: 'high',
-  category: 'application',
-  confidence: 0.8,
-  summary: `The cart pods keep restarting. ${markup}`,
-  likelyCause: 'The cache does not fit in memory.',
-  affectedServices: ['cart'],
-  recommendedActions: ['Compare the cache size with the memory limit.'],
-  likelyFalsePositive: false,
-  sources: ['S1'],
-};
+const summary = `The cart pods keep restarting. ${markup}`;
 const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 const limitQuote = '"memory":"64Mi"';
 /** Answers to questions wait for this, so that a test can look at the steps before them. */
@@ -45,10 +35,8 @@ export const raiseLimit = buildStep('workload.set-resources', 'Deployment/cart',
   memoryLimit: '128Mi',
 });
 
-/** Recognizes the task by the reply schema, which is part of the system prompt. */
+/** Reads one object and then answers, in an investigation and for a question. */
 async function explainDemoOutage(request: ScriptedRequest): Promise<ScriptedReply> {
-  const { system } = request;
-  if (system.includes('"likelyFalsePositive"')) return { json: triage };
   const input = readAgentInput(request);
   const question = readQuestion(request);
   if (input && input.turn > 0 && question !== undefined) {
@@ -60,9 +48,11 @@ async function explainDemoOutage(request: ScriptedRequest): Promise<ScriptedRepl
   if (input?.turn === 0) return { reason: readReason, calls: [{ tool: 'objects', ...cart }] };
   if (input) {
     const statements = [buildStatement(input, 'The limit is low.', limitQuote)];
-    return answerWith(buildFinding(input, { statements, title, advice, plan: [candidateStep(findCandidate(input))] }));
+    return answerWith(buildFinding(input, { statements, title, advice, plan: [candidateStep(findCandidate(input))] }), {
+      summary,
+    });
   }
-  return { json: { statements: [{ text: `The container ran out of memory. ${markup}`, sources: ['S1'] }] } };
+  return { status: 400 };
 }
 
 /** Starts the demo with a scripted model. By default, it recommends the plan of the rules. */

@@ -77,6 +77,7 @@ export async function createTestDeployment() {
     timer: () => ({ sleep: async () => {} }),
     aws: () => createAws(),
     inventory: () => ({ clusters: [], isMultiTenant: false }),
+    models: () => ({ isAvailableFor: () => false }),
     ids: () => ({
       next: () => `01KAW0T0RE${String(sent.length).padStart(16, '0')}`,
       secret: () => createHash('sha256').update(`secret ${++secretCount}`).digest('base64url'),

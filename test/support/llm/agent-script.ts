@@ -17,7 +17,7 @@ export interface AgentInput {
   observations: Observation[];
   /** The inputs of the caller's messages, oldest first. */
   messages: Record<string, unknown>[];
-  /** The number of earlier replies. */
+  /** The number of earlier replies. For a question, only those since it was asked count. */
   turn: number;
   /** What was rejected in the previous reply's answer. */
   problems: string[];
@@ -31,12 +31,13 @@ export function readAgentInput({ messages, tools, system }: ScriptedRequest): Ag
   const listSent = (from: typeof messages) => from.filter(({ role }) => role !== 'assistant');
   const listObservations = (from: typeof messages) => listSent(from).flatMap(readObservations);
   const latest = messages.slice(messages.findLastIndex(({ role }) => role === 'assistant') + 1);
+  const asked = messages.findLastIndex(({ role, text }) => role !== 'assistant' && /^\{.*"question":/m.test(text));
   return {
     observations: listObservations(messages),
     messages: listSent(messages)
       .flatMap(({ text }) => text.split('\n').filter((line) => line.startsWith('{')))
       .map((line) => JSON.parse(line)),
-    turn: messages.filter(({ role }) => role === 'assistant').length,
+    turn: messages.slice(Math.max(0, asked)).filter(({ role }) => role === 'assistant').length,
     problems: listObservations(latest).flatMap(({ from, text }) =>
       from === 'answer' && text !== 'Accepted.' ? text.split('\n') : [],
     ),
@@ -137,7 +138,7 @@ export const candidateStep = (id: string): ProposedStep => ({ action: id, target
 
 /** Returns the question that an agent was asked, or undefined for any other request. */
 export const readQuestion = (request: ScriptedRequest) =>
-  readAgentInput(request)?.messages[0]?.question as string | undefined;
+  readAgentInput(request)?.messages.at(-1)?.question as string | undefined;
 
 /** Builds a statement that quotes `quote` from the last observation that contains it, or else the first line that can be cited. */
 export function buildStatement(

@@ -105,7 +105,7 @@ export async function startWithModel({
     ...(scenario && { scenario }),
     config(defaults) {
       const config = structuredClone(defaults);
-      for (const task of ['triage', 'summary', 'reflection'] as const) config.llm.tasks[task].enabled = false;
+      for (const task of ['triage', 'reflection'] as const) config.llm.tasks[task].enabled = false;
       configure?.(config);
       return config;
     },

@@ -37,7 +37,7 @@ export async function startModelSqlServer(plan: ProposedStep[], { config, run, l
     usersWithEmail: ['ada'],
     config(defaults) {
       const changed = structuredClone(defaults);
-      for (const task of ['triage', 'summary', 'reflection'] as const) changed.llm.tasks[task].enabled = false;
+      for (const task of ['triage', 'reflection'] as const) changed.llm.tasks[task].enabled = false;
       changed.workflow.approvals = { low: 1, medium: 1, high: 1, critical: 1 };
       changed.recovery.checkIntervalSeconds = 60;
       config?.(changed);

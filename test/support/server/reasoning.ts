@@ -41,7 +41,7 @@ const validReplies = {
   insights: { insights: [], suggestions: [] },
   likelyCause: validTriage,
   finding: { statements: [], severity: 'low', category: 'other', summary: 'Nothing stands out.' },
-  statements: { statements: [{ text: 'The cart pods restarted.', sources: ['S1'] }] },
+  hypotheses: { hypotheses: [] },
   reason: { reason: 'That is enough.' },
 };
 type Replies = {

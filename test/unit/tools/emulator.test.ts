@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { selectDeploymentFile } from '../../../lib/deployment-files.ts';
 import { createOpenSearchKnowledgeIndex } from '../../../src/adapters/opensearch/knowledge-index.ts';
-import { emptyReasoning } from '../../../src/core/incidents/proposals/citations.ts';
+import { emptyReasoning } from '../../../src/contracts/llm/reasoning.ts';
 import { handleRequests, listen } from '../../../tools/stack/demo/listen.ts';
 import { resolveOptions } from '../../../tools/stack/options.ts';
 import { openOwnClusters } from '../../../tools/stack/own-clusters.ts';

@@ -4,9 +4,10 @@ import { type ClusterIdentity, getIdentityName } from '../../../src/contracts/de
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { Reasoning, ReasoningNote } from '../../../src/contracts/llm/reasoning.ts';
+import { emptyReasoning } from '../../../src/contracts/llm/reasoning.ts';
 import { describeDryRun } from '../../../src/contracts/remediation/dry-run.ts';
 import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
-import { emptyReasoning, listCitations } from '../../../src/core/incidents/proposals/citations.ts';
+import { listCitations } from '../../../src/core/incidents/proposals/citations.ts';
 import type { Stage } from './stage.ts';
 
 /** What is known about an incident, read after the entry was written. */

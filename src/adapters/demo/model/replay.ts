@@ -42,7 +42,12 @@ export function selectReply({ replies, sources }: Recording, messages: readonly 
   const start = messages.findLastIndex(({ text }) => readObservations({ text }).length > 0);
   const { user = [], assistant = [] } = Object.groupBy(messages.slice(start), ({ role }) => role);
   const turn = assistant.length;
-  const observations = user.flatMap(readObservations);
+  // A later message leaves out the evidence that has not changed.
+  const earlier = messages
+    .slice(0, start)
+    .filter(({ role }) => role === 'user')
+    .toReversed();
+  const observations = [...user, ...earlier].flatMap(readObservations);
   const toCall = (name: string, input: unknown, index = 0): ToolUse => ({
     id: `recorded_${messages.length}_${index}`,
     name,

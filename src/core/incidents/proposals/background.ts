@@ -1,5 +1,6 @@
 import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { emptyReasoning } from '../../../contracts/llm/reasoning.ts';
 import { loadAlertQueries } from '../../diagnosis/alert-query/collect.ts';
 import { getDataset } from '../../learning/fixes.ts';
 import { listSolutions } from '../../learning/graph.ts';
@@ -7,7 +8,6 @@ import { recallUserFixes } from '../../learning/user-fixes.ts';
 import type { Background } from '../../llm/investigation/context.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { loadIncidentDetails } from '../details.ts';
-import { emptyReasoning } from './citations.ts';
 
 /** Loads what a model is told besides the evidence: the alerts, retrieved documents, and the earlier plans. */
 export async function loadBackground(store: Store, incident: Incident): Promise<Background> {

@@ -45,15 +45,6 @@ const statusMessages: Record<Exclude<SearchResult['status'], 'found'>, string> =
   no_match: 'No document in the knowledge base is relevant. Consider adding a runbook for this alert.',
 };
 
-/** The reasoning of an incident for which nothing was retrieved. */
-export const emptyReasoning: Reasoning = {
-  citations: [],
-  planCitations: {},
-  similarFixes: [],
-  solutions: [],
-  notes: [],
-};
-
 /** Lists the highest-ranked distinct causes that are relevant to the alert. */
 export const listCauses = (incident: Incident): Finding['cause'][] =>
   keepFirst(selectRelevantFindings(incident), ({ cause }) => cause.id)

@@ -7,17 +7,19 @@ import { maySendLogs } from '../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../knowledge/retrieval/search.ts';
 import { isSimulatedIncident } from '../../learning/fixes.ts';
 import type { LlmPorts } from '../../llm/client.ts';
+import { collectInitialObservations } from '../../llm/investigation/context.ts';
 import { answerQuestion, type QuestionResult } from '../../llm/investigation/question.ts';
 import { openReadContext } from '../../llm/investigation/reads/open.ts';
 import type { ToolContext } from '../../llm/investigation/reads/reader.ts';
 import { sanitizeReply } from '../../llm/investigation/validate.ts';
-import { listSources } from '../../llm/sources.ts';
+import { listSources, listStatusSources } from '../../llm/sources.ts';
 import { loadConfiguration, readConfiguration } from '../../llm/unknown-names.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { createItem, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { openResource } from '../collect/readers.ts';
 import { loadIncidentDetails } from '../details.ts';
+import { loadBackground } from '../proposals/background.ts';
 import { listCitations, toCitation } from '../proposals/citations.ts';
 import { selectRelevantFindings } from '../relevant-findings.ts';
 import { requireIncident } from '../transitions.ts';
@@ -28,7 +30,6 @@ type AnswerPorts = LlmPorts &
   SearchPorts &
   Pick<Ports, 'timer' | 'objects' | 'clusters' | 'aws' | 'inventory' | 'evidence' | 'secrets' | 'git' | 'parser'>;
 
-const maxEarlierAnswers = 3;
 /** Applies separately to the incident's passages and to those found for the question. */
 const maxPassages = 4;
 
@@ -84,20 +85,20 @@ async function answer(
     incident: ref.incident,
     conversation: ref.question,
     question,
-    earlier: (await listQuestions(store, ref, clock.now()))
-      .flatMap(({ id, text, answer }) =>
-        answer && visible.includes(id) ? { question: text, answer: answer.text } : [],
-      )
-      .slice(-maxEarlierAnswers),
+    earlier: (await listQuestions(store, ref, clock.now())).flatMap(({ id, text, answer }) =>
+      answer && visible.includes(id) ? { id, question: text, answer: answer.text } : [],
+    ),
     live: 'reason' in live ? undefined : live,
     configuration:
       'reason' in live
         ? await loadConfiguration(ports, ref.tenant, ref.incident)
         : readConfiguration(live.subject.clusterState),
-    async loadStored() {
-      const { observations, isSearched } = await loadStored(ports, incident, question);
+    async observe(isSeparate) {
+      const { observations, isSearched } = await loadStored(ports, incident, question, isSeparate);
       if (!isSearched) notes.push('The knowledge base could not be searched for this question.');
-      return observations;
+      const background = isSeparate ? {} : await loadBackground(store, incident);
+      const present = 'reason' in live ? [] : await collectInitialObservations(live, background);
+      return [...observations, ...present];
     },
   });
   if ('status' in result)
@@ -129,7 +130,8 @@ async function openLive(
   }
 }
 
-async function loadStored(ports: AnswerPorts, incident: Incident, text: string) {
+/** Loads the passages that match a question and the incident's status or, for a separate conversation, all of its records. */
+async function loadStored(ports: AnswerPorts, incident: Incident, text: string, isSeparate: boolean) {
   const { tenant } = incident;
   const details = await loadIncidentDetails(ports.store, incident);
   const known = details.reasoning === undefined ? [] : listCitations(details.reasoning).slice(0, maxPassages);
@@ -142,7 +144,11 @@ async function loadStored(ports: AnswerPorts, incident: Incident, text: string) 
     .map((hit, index) => toCitation(hit, `Q${index + 1}`))
     .filter(({ chunk }) => !known.some((citation) => citation.chunk === chunk));
   const sendLogs = await maySendLogs(ports.settings, tenant);
-  const observations = listSources(details, selectRelevantFindings(incident), [...known, ...added], sendLogs).map(
+  const passages = [...known, ...added];
+  const sources = isSeparate
+    ? listSources(details, selectRelevantFindings(incident), passages, sendLogs)
+    : listStatusSources(incident, passages, sendLogs);
+  const observations = sources.map(
     ({ from, message }): Omit<Observation, 'id'> => ({ type: 'context', from: `${from} (stored)`, text: message }),
   );
   return { observations, isSearched: found !== undefined };

@@ -16,7 +16,7 @@ import { type DeletionPorts, deleteContent, writeInBatches } from './delete-cont
 
 /** Sorts before every other time, so that the next sweep visits the incident. */
 export const immediately = '1970-01-01T00:00:00.000Z';
-/** Work that was queued when an incident ended, such as its summary and its document, can be stored this much later. */
+/** Work that was queued when an incident ended, such as its triage and its document, can be stored this much later. */
 const lateWriteSeconds = 1200;
 
 /**

@@ -68,7 +68,6 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   llmInvestigation: evidence,
   llmEdits: evidence,
   llmReflection: evidence,
-  summary: evidence,
   question: evidence,
   draftJob: evidence,
 

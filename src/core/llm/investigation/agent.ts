@@ -6,6 +6,7 @@ import { createActionsTool } from '../fixes/tool.ts';
 import { readConfiguration } from '../unknown-names.ts';
 import { createAnswerFormat } from './answer.ts';
 import { type Background, collectInitialObservations } from './context.ts';
+import { hashAccess, selectConversation } from './continuation.ts';
 import { type AgentPause, type AgentRequest, runAgent } from './loop.ts';
 import { createReadTools, type ToolContext } from './tools.ts';
 
@@ -15,21 +16,21 @@ export interface InvestigationRequest
     Pick<ToolContext, 'subject' | 'cluster' | 'aws' | 'sources' | 'recordToolCall' | 'search'> {
   tenant: string;
   incident: string;
-  /** See {@link AgentRequest}. */
-  conversation: string;
-  /** Identifies what is asked. The same ID resumes that message of the conversation. */
+  /** Identifies what is asked. The same ID resumes that message of the incident's conversation. */
   message: string;
-  /** Set if the conversation has an earlier answer, or if planning has refused that answer's fix. */
-  continues?: 'situation' | 'refusal' | undefined;
+  /** Set if planning has refused the fix of the previous answer. */
+  isCorrection?: boolean;
   /** Why fixes got no plan. */
   refusals?: readonly string[] | undefined;
   pauseAt?: AgentRequest<unknown>['pauseAt'];
 }
 
+/** Questions have the same instructions, so that they can continue a conversation. */
+export const conversationPrompts = ['investigation', 'planning'] as const;
+
 const requests = {
   opening: 'Investigate this incident.',
-  situation:
-    'These observations replace the earlier ones, and each `earlier plan` says what became of a plan. Keep what they still support, read only what is new, and answer for the present state.',
+  news: 'This is what is new. Each `earlier plan` says what became of a plan. Read only what may have changed, and answer for the present state.',
   refusal: 'Your plan was refused. Answer again with another plan, or with none. There is no further attempt.',
 };
 
@@ -38,7 +39,7 @@ export async function investigate(
   ports: LlmPorts,
   request: InvestigationRequest,
 ): Promise<InvestigationResult | AgentPause> {
-  const { tenant, incident, conversation, subject, pauseAt, continues, refusals } = request;
+  const { tenant, incident, message, subject, pauseAt, isCorrection, refusals } = request;
   const context: ToolContext = {
     ...request,
     clock: ports.clock,
@@ -47,6 +48,9 @@ export async function investigate(
   };
   const configuration = readConfiguration(subject.clusterState);
   const open = openLazily(() => context);
+  const access = hashAccess(context);
+  const conversation = await selectConversation(ports, request, { message, access });
+  const continued = isCorrection ? requests.refusal : requests.news;
   const result = await runAgent(ports, {
     tenant,
     incident,
@@ -54,16 +58,20 @@ export async function investigate(
     conversation,
     pauseAt,
     task: 'investigation',
-    prompts: ['investigation', 'planning'],
+    prompts: conversationPrompts,
     message: {
-      id: request.message,
-      input: { request: requests[continues ?? 'opening'], ...(refusals?.length && { refusals }) },
-      observe: async () => (continues === 'refusal' ? [] : collectInitialObservations(context, request)),
+      id: message,
+      access,
+      input: {
+        request: conversation === message ? requests.opening : continued,
+        ...(refusals?.length && { refusals }),
+      },
+      observe: () => collectInitialObservations(context, request),
     },
     tools: [...createReadTools(context), createActionsTool(subject)],
     answer: createAnswerFormat({ subject, open }),
   });
   if (result.status === 'paused') return result;
-  const { answer, model: _model, problems: _checkedAgainLater, ...rest } = result;
+  const { answer, problems: _checkedAgainLater, earlierObservations: _count, ...rest } = result;
   return { ...rest, finding: answer?.finding ?? null, ...(answer?.assessment && { assessment: answer.assessment }) };
 }

@@ -1,6 +1,6 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { LlmTask } from '../../../contracts/llm/call.ts';
-import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
+import type { ConversationEntry, ConversationParent } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -48,6 +48,24 @@ export async function loadEntries(
   return items.map(({ value }) => value).filter(({ type }) => type !== 'claim');
 }
 
+/** Returns what a conversation branches off from. */
+export const findParent = ([first]: readonly ConversationEntry[]): ConversationParent | undefined =>
+  first?.type === 'message' ? first.parent : undefined;
+
+/** Reads the entries that a model is shown before those of a branch. */
+export async function loadInherited(
+  store: Pick<Store, 'query'>,
+  { tenant, incident }: Omit<ConversationRef, 'conversation'>,
+  parent: ConversationParent | undefined,
+): Promise<ConversationEntry[]> {
+  if (parent === undefined) return [];
+  const entries = await loadEntries(store, { tenant, incident, conversation: parent.conversation });
+  return [
+    ...(await loadInherited(store, { tenant, incident }, findParent(entries))),
+    ...entries.slice(0, parent.length),
+  ];
+}
+
 /** What an agent has done and seen so far. */
 export interface AgentProgress {
   conversation: string;
@@ -66,7 +84,9 @@ function toProgress(conversation: string, entries: readonly ConversationEntry[])
   if (first?.type !== 'message') return [];
   const unfinished = last?.type === 'wait' ? 'waiting' : 'running';
   const status = last?.type === 'end' ? last.status : unfinished;
-  const seen = { steps: listSteps(entries), observations: listObservations(entries) };
+  // The steps of a branch are stored with the numbers that follow those of its parent.
+  const steps = listSteps(entries).map((step, index) => ({ ...step, number: index + 1 }));
+  const seen = { steps, observations: listObservations(entries) };
   return [{ conversation, task: first.task, startedAt: first.at, status, ...seen }];
 }
 

@@ -2,8 +2,9 @@ import { parseJson } from '../../../contracts/common/json.ts';
 import { addPeriod, normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type LlmFailure, transientReasons } from '../../../contracts/llm/call.ts';
-import type { AgentLimit, ConversationEntry } from '../../../contracts/llm/conversation.ts';
+import type { AgentLimit, ConversationEntry, ConversationParent } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { FailedCompletion, ToolSpec } from '../../platform/ports/llm.ts';
 import {
@@ -24,12 +25,15 @@ import {
   appendEntry,
   type ConversationRef,
   type EntryOf,
+  findParent,
   listObservations,
   listSteps,
   loadEntries,
+  loadInherited,
   omitWaits,
   selectEntries,
 } from './conversation.ts';
+import { selectNews } from './news.ts';
 import { buildPrompt, type Protocol, readReply, selectProtocol, toToolSpec } from './protocol.ts';
 import { type AnswerFormat, describeAnswer, runCalls, toObservations } from './run-calls.ts';
 import type { AgentTool } from './tool.ts';
@@ -41,9 +45,13 @@ export interface AgentRequest<Answer> extends ConversationRef, Omit<LlmTaskReque
     id: string;
     /** Untrusted data. It is redacted field by field and sent as JSON. */
     input: object;
-    /** Collects evidence to send with the message. It is not called again once the message is stored. */
+    /** Collects the present evidence, of which the model is sent what is new. It is not called again once the message is stored. */
     observe?(): Promise<readonly Omit<Observation, 'id'>[]>;
+    /** A hash of what the model may see. It is stored with the message. */
+    access?: string | undefined;
   };
+  /** Makes a new conversation a branch of another, whose entries the model is shown first. */
+  parent?: ConversationParent | undefined;
   tools: readonly AgentTool[];
   answer: AnswerFormat<Answer>;
   /** Replaces `agent.timeLimitSeconds` if it is lower. The limit applies to each message. */
@@ -79,6 +87,8 @@ export interface AgentResult<Answer> {
   problems: string[];
   steps: AgentStep[];
   observations: Observation[];
+  /** How many of the observations are those of earlier messages. */
+  earlierObservations: number;
 }
 
 interface Run<Answer> {
@@ -119,7 +129,10 @@ export async function runAgent<Answer>(
   ports: LlmPorts,
   request: AgentRequest<Answer>,
 ): Promise<AgentResult<Answer> | AgentPause> {
-  const entries = await loadEntries(ports.store, request);
+  const stored = await loadEntries(ports.store, request);
+  const parent = stored.length > 0 ? findParent(stored) : request.parent;
+  const inherited = await loadInherited(ports.store, request, parent);
+  const entries = [...inherited, ...stored];
   const context = await loadContext(ports, request);
   const tools = [...request.tools, describeAnswer(request.answer)].map(toToolSpec);
   let hasRequested = false;
@@ -138,13 +151,16 @@ export async function runAgent<Answer>(
     if (isRequest && hasRequested && request.pauseAt !== undefined && until > request.pauseAt)
       return { status: 'paused', retryAfterSeconds: 0 };
     hasRequested ||= isRequest;
-    const entry = await appendEntry(ports.store, request, { position: entries.length, now, until }, async () => {
-      if (last === undefined) return createMessage(run);
+    const position = entries.length - inherited.length;
+    const entry = await appendEntry(ports.store, request, { position, now, until }, async () => {
+      if (last === undefined) return createMessage(run, position === 0 ? parent : undefined);
       return last.type === 'reply' ? createResults(run, own, last) : (ending ?? requestReply(run, own));
     }).finally(async () => {
       for (const settle of run.unsettled) await settle();
     });
-    if (entry === undefined) return { status: 'paused', retryAfterSeconds: claimPollSeconds };
+    // Another attempt has the claim, or has started the conversation from another parent.
+    if (entry === undefined || (position === 0 && !isJsonEqual(findParent([entry]) ?? null, parent ?? null)))
+      return { status: 'paused', retryAfterSeconds: claimPollSeconds };
     if (entry.type === 'wait') {
       if (request.sleep === undefined) return { status: 'paused', retryAfterSeconds: entry.delaySeconds };
       await request.sleep(entry.delaySeconds);
@@ -193,6 +209,7 @@ async function toResult<Answer>(
     ...(best ?? { answer: undefined, problems: [] }),
     steps: listSteps(entries.slice(0, end)),
     observations,
+    earlierObservations: observations.length - listObservations(own).length,
   };
 }
 
@@ -250,15 +267,14 @@ function getTimeLeft({ context, request }: Run<unknown>, own: readonly Conversat
   };
 }
 
-async function createMessage({
-  ports: { clock },
-  request,
-  context,
-  entries,
-}: Run<unknown>): Promise<ConversationEntry> {
+async function createMessage(
+  { ports: { clock }, request, context, entries }: Run<unknown>,
+  parent: ConversationParent | undefined,
+): Promise<ConversationEntry> {
   const at = clock.now();
-  const { id, input, observe } = request.message;
-  const observations = toObservations((await observe?.()) ?? [], entries);
+  const { id, input, observe, access } = request.message;
+  const { results, unchanged } = selectNews((await observe?.()) ?? [], entries);
+  const observations = toObservations(results, entries);
   const { reading, total } = getLimitBytes(context);
   const room = Math.min(reading, total - countJsonBytes(listObservations(entries)));
   while (observations.length > 0 && countJsonBytes(observations) > room) observations.pop();
@@ -271,6 +287,9 @@ async function createMessage({
     task: request.task,
     input: JSON.stringify(redactJson(input)),
     observations,
+    ...(unchanged.length > 0 && { unchanged }),
+    ...(access !== undefined && { access }),
+    ...(parent && { parent }),
   };
 }
 

@@ -2,12 +2,13 @@ import type { InvestigationResult, Observation, Statement } from '../../../contr
 import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import type { LlmPorts } from '../client.ts';
+import { type LlmPorts, loadContext } from '../client.ts';
 import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
 import { createActionsTool } from '../fixes/tool.ts';
 import type { Configuration } from '../unknown-names.ts';
+import { conversationPrompts } from './agent.ts';
 import { createAnswerFormat } from './answer.ts';
-import { collectInitialObservations } from './context.ts';
+import { hashAccess, selectParent } from './continuation.ts';
 import type { ConversationRef } from './conversation.ts';
 import { describeGaps } from './gaps.ts';
 import { type AgentPause, describeLimit, runAgent } from './loop.ts';
@@ -19,10 +20,11 @@ import { sanitizeReply, validateFinding } from './validate.ts';
 /** A question, and what the model may use to answer it. */
 export interface QuestionTask extends ConversationRef {
   question: string;
-  earlier: { question: string; answer: string }[];
-  /** The incident's records and matching documents. */
-  loadStored(): Promise<Omit<Observation, 'id'>[]>;
-  /** Without it, the model has no tools and cannot propose a fix. */
+  /** The answered questions that the model may see with this one, oldest first. */
+  earlier: { id: string; question: string; answer: string }[];
+  /** Collects the evidence. A separate conversation needs the incident's records too. */
+  observe(isSeparate: boolean): Promise<Omit<Observation, 'id'>[]>;
+  /** Without it, the conversation is separate, and the model has no tools and cannot propose a fix. */
   live: ToolContext | undefined;
   configuration: Configuration | undefined;
 }
@@ -35,6 +37,7 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
 
 /** Someone is waiting, and the worker has five minutes. */
 const timeLimitSeconds = 180;
+const maxEarlierAnswers = 3;
 const noAnswer = 'The evidence and the documents that were read do not answer this question.';
 
 /** Lets a model answer a question. A statement that cites no line of what the model read is left out. */
@@ -44,6 +47,13 @@ export async function answerQuestion(
 ): Promise<QuestionResult | AgentPause> {
   const { tenant, incident, conversation, question, earlier, live } = task;
   const reads = live && { subject: live.subject, open: openLazily(() => live) };
+  const context = await loadContext(ports, { tenant, incident, task: 'question' });
+  const access = live && hashAccess(live);
+  const parent =
+    access === undefined
+      ? undefined
+      : await selectParent(ports, task, { earlier: earlier.map(({ id }) => id), access });
+  const hasSeenEarlier = earlier.some(({ id }) => id === parent?.conversation);
   const result = await runAgent(ports, {
     tenant,
     incident,
@@ -52,10 +62,17 @@ export async function answerQuestion(
     timeLimitSeconds,
     sleep: (seconds) => ports.timer.sleep(seconds),
     task: 'question',
+    prompts: conversationPrompts,
+    parent,
     message: {
-      id: 'question',
-      input: { earlier, question },
-      observe: async () => [...(await task.loadStored()), ...(live ? await collectInitialObservations(live, {}) : [])],
+      id: conversation,
+      access,
+      input: {
+        request: context.ok ? context.value.system : '',
+        earlier: hasSeenEarlier ? [] : earlier.slice(-maxEarlierAnswers).map(({ id: _id, ...texts }) => texts),
+        question,
+      },
+      observe: () => task.observe(parent === undefined),
     },
     tools: live && reads ? [...createReadTools(live), createActionsTool(reads.subject)] : [],
     answer: createAnswerFormat(reads),
@@ -77,7 +94,7 @@ export async function answerQuestion(
       ? ['A part of the answer was left out, because the line that it cites does not exist.']
       : []),
     ...(checked?.problems ?? []).map(sanitizeReply),
-    ...describeGaps(observations),
+    ...describeGaps(observations.slice(result.earlierObservations)),
   ];
   return {
     answer: toCitedText(statements, observations, result.model),

@@ -1,4 +1,4 @@
-// Decides whether a model is asked again, and in which conversation.
+// Decides whether a model is asked again.
 
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { InvestigationResult, Situation } from '../../../contracts/llm/investigation.ts';
@@ -10,12 +10,9 @@ import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { toMessageShape } from '../../platform/common/variable-words.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
-import { countJsonBytes, type LlmPorts, loadContext } from '../client.ts';
 import { listCandidates } from '../fixes/candidates.ts';
 import type { PlanHistory } from '../plan-history.ts';
 import type { Background } from './context.ts';
-import { listConversations, selectEntries } from './conversation.ts';
-import { getLimitBytes } from './loop.ts';
 import { getChangeId } from './reads/changes.ts';
 import type { InvestigationSubject } from './subject.ts';
 
@@ -83,27 +80,4 @@ export function isAnsweredBy(now: Situation, { situation: earlier, finding }: In
   // That nothing needs doing holds only until anything new is seen.
   if (finding?.needsNoAction) return hasNoNew('alerts') && hasNoNew('errors');
   return hasNoNew('alerts') || (finding !== null && hasNoNew('errors'));
-}
-
-/**
- * Selects the conversation for a message: the one that has it, or else the latest, if that ended with an answer and
- * has room for another investigation. A new one gets the earlier attempts from its first message.
- */
-export async function selectConversation(
-  ports: LlmPorts,
-  { tenant, incident }: { tenant: string; incident: string },
-  message: string,
-): Promise<{ conversation: string; isContinued: boolean }> {
-  const all = (await listConversations(ports.store, tenant, incident)).filter(
-    ({ progress }) => progress.task === 'investigation',
-  );
-  const resumed = all.find(({ entries }) => selectEntries(entries, 'message').some(({ id }) => id === message));
-  const latest = all.at(-1);
-  const context = await loadContext(ports, { tenant, incident, task: 'investigation' });
-  const hasRoom =
-    latest?.progress.status === 'answered' &&
-    context.ok &&
-    countJsonBytes(latest.progress.observations) < getLimitBytes(context.value).reading / 2;
-  const conversation = (resumed ?? (hasRoom ? latest : undefined))?.progress.conversation ?? message;
-  return { conversation, isContinued: conversation !== message };
 }

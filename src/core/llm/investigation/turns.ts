@@ -70,7 +70,7 @@ export async function deferReview(
   { tenant, now }: Omit<TurnRequest, 'incident'>,
   failed: { execution: string; retries: number },
 ): Promise<Write[]> {
-  // An execution can ask the model twice. The same ID makes it start only one review.
+  // An execution asks the model again after an alert has joined. The same ID makes it start only one review.
   const id = nameReview(review, failed.execution);
   if ((await store.get(keys.outbox(tenant, review.incident, id))) !== undefined) return [];
   const groupWaitSeconds = Math.min(reviewDelaySeconds.first * 2 ** failed.retries, reviewDelaySeconds.max);
@@ -152,7 +152,7 @@ function buildStart(
     groupWaitSeconds,
     review: { execution, retries },
     evidence: { result: { clusterState } },
-    llmFeedback: { round: 1, refusals, isCorrection: false, clusterState },
+    conversation: { result: { status: 'needed', refusals } },
   };
   return queueStart({ id, tenant, incident, at: now, machine: 'investigation', input });
 }

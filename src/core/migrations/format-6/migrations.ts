@@ -1,4 +1,5 @@
 import type { Migration } from '../migration.ts';
+import { migrateConversations } from './conversation.ts';
 import { migrateFlapping } from './flapping.ts';
 import { migratePolicy } from './policy.ts';
 import { migratePrices } from './prices.ts';
@@ -13,5 +14,6 @@ export const fromFormat6: readonly Migration[] = [
   migrateVerifications,
   migrateFlapping,
   migratePrices,
+  migrateConversations,
   migrateWorkflows,
 ];

@@ -10,7 +10,15 @@ import type { Key } from './storage.ts';
 /** Read access to tenant settings. */
 export interface Settings {
   /** Returns the tenant's latest version of a setting, or the default. The two are never merged. */
-  read<N extends SettingName>(tenant: string, name: N): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
+  read<N extends SettingName>(
+    tenant: string,
+    name: N,
+  ): Promise<{
+    value: SettingValue<N>;
+    stamp: SettingRef;
+    /** The default, if the tenant has a version of its own. */
+    overridden?: SettingValue<N>;
+  }>;
 }
 
 /** Read access to secrets. */

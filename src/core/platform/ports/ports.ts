@@ -41,6 +41,8 @@ export interface Ports {
   prober: Prober;
   docker: Docker;
   llm: Llm;
+  /** Tells a function that may not call a model whether an incident has one. */
+  models: { isAvailableFor(incident: { cluster?: string | undefined; namespace?: string | undefined }): boolean };
   settings: Settings;
   knowledge: KnowledgeIndex;
   embedder: Embedder;

@@ -62,8 +62,6 @@ export const keys = {
   reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
   draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),
   llmTriage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'TRIAGE'),
-  summary: (tenant: string, incident: string, investigation = 1) =>
-    buildKey(llmPartition(tenant, incident), `SUMMARY#${investigation}`),
   question: (tenant: string, incident: string, id: string) =>
     buildKey(llmPartition(tenant, incident), `QUESTION#${id}`),
   questionOrigin: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `ASKED#${id}`),

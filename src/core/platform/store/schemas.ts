@@ -46,7 +46,7 @@ import { LlmCall, LlmCounter, LlmHealth } from '../../../contracts/llm/call.ts';
 import { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
-import { CitedText, LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { LlmTurns, QueuedReview } from '../../../contracts/llm/turns.ts';
 import { SentRequests } from '../../../contracts/probes/own-requests.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
@@ -203,7 +203,6 @@ export const schemas = {
   llmReflection: defineSchema('LLMREFLECTION', Reflection),
   reasoning: defineSchema('REASONING', Reasoning),
   llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult),
-  summary: defineSchema('SUMMARY', CitedText),
   question: defineSchema('QUESTION', QuestionRecord),
   questionOrigin: defineSchema('ASKED', QuestionOrigin),
   decision: defineSchema('DECISION', Decision),

@@ -105,7 +105,8 @@ export function createSettingsReader(store: Pick<Store, 'query'>, defaults: Defa
       }
       // Another release may have saved a document that is invalid for this one. Fail closed instead of falling back.
       if (stored.problem) throw stored.problem;
-      return { value: stored.value, stamp: { document: name, version: stored.version, sha256: stored.sha256 } };
+      const stamp = { document: name, version: stored.version, sha256: stored.sha256 };
+      return { value: stored.value, stamp, overridden: defaults[name] };
     },
   };
 }

@@ -19,7 +19,7 @@ const jobQueue = (variable: 'KNOWLEDGE_QUEUE_URL' | 'LLM_QUEUE_URL' | 'CHANNEL_Q
 
 /** The queue of ingestion and embedding jobs. */
 export const knowledgeJobs = jobQueue('KNOWLEDGE_QUEUE_URL');
-/** The queue of questions and incident summaries. */
+/** The queue of questions, triages and drafts. */
 export const llmJobs = jobQueue('LLM_QUEUE_URL');
 /** The queue of notifications for channels. */
 export const channelJobs = jobQueue('CHANNEL_QUEUE_URL');

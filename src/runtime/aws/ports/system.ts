@@ -2,9 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { ulid } from 'ulid';
 import { systemClock, systemTimer } from '../../../adapters/shared/system-clock.ts';
 import { ClusterLocation, identifyClusters } from '../../../contracts/deployment/clusters.ts';
-import { isRecording } from '../../../contracts/llm/recording.ts';
+import { isRecording, isRecordingOf } from '../../../contracts/llm/recording.ts';
 import type { Inventory } from '../../../core/platform/ports/cluster.ts';
 import type { Site } from '../../../core/platform/ports/configuration.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { Clock, IdGenerator, Timer } from '../../../core/platform/ports/time.ts';
 import { readClusterFile } from './cluster-file.ts';
 import { memoizePort } from './factory.ts';
@@ -25,6 +26,13 @@ export const site = memoizePort((environment): Site => {
     hasEmail: environment('EMAIL_ENABLED') === 'true',
     receivesAlarms: environment('RECEIVES_ALARMS') !== 'false',
   };
+});
+
+/** Whether the stack has a model, or a recording for an incident. */
+export const models = memoizePort((environment): Ports['models'] => {
+  const model = environment('LLM_MODEL') ?? '';
+  const isConfigured = environment('LLM_PROVIDER') !== undefined;
+  return { isAvailableFor: (incident) => isConfigured && (!isRecording(model) || isRecordingOf(model, incident)) };
 });
 
 /** The names of the stack's clusters, and whether its IAM policies allow more tenants. */

@@ -45,21 +45,19 @@ test('an incident that the rules fix gets a triage, cites the runbook, and is in
   await deployWithFault(deployment.admin, namespace, faults.oom, 'ledger');
   await sendAlert(buildAlertPayload(namespace, 'ledger'));
   const { citations, incident, name, planHash } = await deployment.waitForApprovalRequest(namespace, token);
-  // The triage follows the plan.
-  await waitFor('the triage', async () => (await getDetails(incident)).reasoning?.triage);
   const { reasoning } = await getDetails(incident);
   expect(reasoning?.notes).toMatchObject([{ stage: 'investigation', message: expect.stringContaining('no cause') }]);
-  expect(reasoning?.triage?.summary).toBe('Scripted summary.');
+  expect(reasoning?.triage?.summary).toBe('See the log.');
   expect(citations?.map(({ document }) => document.path)).toContain(path);
   const { items: calls } = await get<{ items: LlmCall[] }>(`/incidents/${incident}/llm-calls`);
-  const [triage, investigation] = ['triage', 'investigation'].map((name) => calls.find(({ task }) => task === name));
-  expect(triage).toMatchObject({ status: 'succeeded', model: expect.stringContaining('haiku'), inputTokens: 100 });
-  expect(triage?.costUsd).toBeGreaterThan(0);
-  expect(triage?.messages[0]?.text).toContain('ledger is OOMKilled');
-  expect(investigation).toMatchObject({ status: 'succeeded', model: expect.stringContaining('sonnet') });
+  expect(calls).toMatchObject([
+    { task: 'investigation', status: 'succeeded', model: expect.stringContaining('sonnet'), inputTokens: 100 },
+  ]);
+  expect(calls[0]?.costUsd).toBeGreaterThan(0);
+  expect(calls[0]?.messages[0]?.text).toContain('OOMKilled');
   expect(readIamResults(inject('deployed').emulator)).toEqual(
     expect.arrayContaining([
-      expect.objectContaining({ caller: 'mendgate-llm-triage', action: 'bedrock:InvokeModel' }),
+      expect.objectContaining({ caller: 'mendgate-llm-investigator', action: 'bedrock:InvokeModel' }),
       expect.objectContaining({ caller: 'mendgate-knowledge-reader', action: 'aoss:APIAccessAll' }),
     ]),
   );

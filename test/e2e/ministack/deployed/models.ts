@@ -49,7 +49,7 @@ export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
   if (input.includes(denialMarker)) return { status: 403 };
   const error = findModelError(request);
   if (error) return error;
-  if (system.includes('"likelyFalsePositive":')) return { json: triage };
+  if (system.includes('"likelyCause":')) return { json: triage };
   if (request.tools.includes('ready')) return { calls: [{ tool: 'ready', ready: true }] };
   if (request.tools.includes('containers')) return callAnswer({ reason: 'Scripted conclusion.' });
   if (readQuestion(request) !== undefined)
@@ -62,7 +62,7 @@ export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
   // Most tests are about the plans of the rules, which should not wait for reads.
   if (agent?.observations.some(({ from }) => from === 'candidate plans')) return answerWith();
   if (agent) return scriptAgent(toolCalls, () => answerWith())(request);
-  return { json: { statements: [{ text: 'Scripted statement.', sources: ['S1'] }] } };
+  return { status: 400 };
 }
 
 const triage = {

@@ -273,7 +273,11 @@ verification: [{ name: Healthy, http: { url: /health }, expect: result.json.ok, 
 describe('a model that does not answer', () => {
   test('does not delay the plan of the rules, and its advice changes nothing under approval', async () => {
     const reply = Promise.withResolvers<ScriptedReply>();
-    const { server, requests } = await startServerWithLlm({ likelyCause: () => reply.promise }, { config });
+    const asAdviser: typeof config = (defaults) => {
+      const { llm, ...rest } = config(defaults);
+      return { ...rest, llm: { ...llm, agent: { ...llm.agent, role: 'advise' } } };
+    };
+    const { server, requests } = await startServerWithLlm({ likelyCause: () => reply.promise }, { config: asAdviser });
     const until = runScheduler(server);
     await server.deliver(server.alertPayload());
     const request = await until(async () => requests.length > 0 && findPendingApproval(server));

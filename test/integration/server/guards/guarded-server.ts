@@ -37,7 +37,7 @@ export async function startGuardedServer({
       defaults.workflow.approvals = toQuorum(2);
       defaults.workflow.groupWaitSeconds = 0;
       defaults.recovery.checkIntervalSeconds = 60;
-      for (const task of ['triage', 'summary', 'reflection'] as const) defaults.llm.tasks[task].enabled = false;
+      for (const task of ['triage', 'reflection'] as const) defaults.llm.tasks[task].enabled = false;
       return config?.(defaults) ?? defaults;
     },
     wrapPorts: (ports) => interceptWrites(wrapPorts?.(ports) ?? ports, (write, send) => handleWrite(write, send)),

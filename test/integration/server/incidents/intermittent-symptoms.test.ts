@@ -27,7 +27,6 @@ async function start(script?: Script) {
     config(config) {
       config.recovery = { ...config.recovery, alertResolveSeconds: 300, checkIntervalSeconds: 30 };
       config.llm.tasks.triage.enabled = false;
-      config.llm.tasks.summary.enabled = false;
       return config;
     },
     wrapPorts(ports) {

@@ -2,9 +2,10 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { IncidentDraft, RunbookDetails, RunbookList } from '../../../../src/contracts/api/runbooks.ts';
+import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import { loadActiveVersion } from '../../../../src/core/planning/runbooks/store.ts';
 import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
@@ -40,6 +41,13 @@ Check the disk with \`df -h /var\`.
 Run \`systemctl is-active invoices\`.
 ## Rollback
 Run \`systemctl start invoices-old\`.`,
+};
+
+const asAssistant = {
+  config: (config: DefaultConfig): DefaultConfig => ({
+    ...config,
+    autonomy: { ...config.autonomy, mode: 'assistant' },
+  }),
 };
 
 const save = (server: HttpTestServer, body: object) => server.send('POST', '/api/v1/runbooks', { as: 'ada', body });
@@ -270,12 +278,28 @@ test.each([
     { method: 'document' },
   ],
 ])('LLM drafts that %s', async (_name, replies, origin) => {
-  const { server } = await startServerWithLlm({
-    instructions: () => ({ json: { instructions: replies.splice(0, 1) } }),
-  });
+  const { server } = await startServerWithLlm(
+    {
+      instructions: () => ({ json: { instructions: replies.splice(0, 1) } }),
+    },
+    asAssistant,
+  );
   await addDocument(server, page);
   await raise(server, 'Invoice worker stuck');
   expect(RunbookList.parse(await read(server, 'runbooks')).items).toMatchObject([{ origin }]);
+});
+
+test('outside Assistant mode, an LLM drafts only on request', async () => {
+  const instructions = vi.fn(() => ({ json: { instructions: [check] } }));
+  const { server } = await startServerWithLlm({ instructions });
+  await addDocument(server, page);
+  await raise(server, 'Invoice worker stuck');
+  expect(instructions).not.toHaveBeenCalled();
+  const path = `/api/v1/incidents/${(await server.incident()).id}/runbook-draft`;
+  await server.send('POST', path, { as: 'ada', body: { name: 'requested' } });
+  await server.drain();
+  const { items } = RunbookList.parse(await read(server, 'runbooks'));
+  expect(items.map(({ origin }) => origin?.method).sort()).toEqual(['document', 'llm']);
 });
 
 test('the steps that an LLM proposes are activated only when each change is confirmed', async () => {
@@ -285,7 +309,7 @@ test('the steps that an LLM proposes are activated only when each change is conf
     { ...other, text: 'Restart the worker. Tell billing.', command: 'systemctl restart <unit>' },
     { ...other, text: 'Remove the files.', command: 'rm -rf /var/lib/invoices' },
   ];
-  const { server } = await startServerWithLlm({ instructions: () => ({ json: { instructions } }) });
+  const { server } = await startServerWithLlm({ instructions: () => ({ json: { instructions } }) }, asAssistant);
   await addDocument(server, page);
   await raise(server, 'Invoice worker stuck');
   const { name, source, definition } = (await show(server, 'invoice-worker-stuck')).version;

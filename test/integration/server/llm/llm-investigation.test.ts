@@ -32,7 +32,6 @@ async function start(script: Script, { log = unknownError, isKnown = false, time
         Object.assign(flags, { can_auto_apply: true, requires_approval: false });
       config.llm.retry.attempts = 1;
       config.llm.tasks.triage.enabled = false;
-      config.llm.tasks.summary.enabled = false;
       config.llm.tasks.investigation.timeoutSeconds = timeoutSeconds;
       return config;
     },

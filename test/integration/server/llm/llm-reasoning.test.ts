@@ -38,8 +38,7 @@ test('marks unknown addresses in the triage, an answer and the summary, and leav
   const text = 'Open https://cart.shop/sso, because registry.example/shop/cart:1.4.2 fails.';
   const { server } = await startServerWithLlm(
     {
-      likelyCause: () => ({ json: { ...validTriage, recommendedActions: [text] } }),
-      statements: () => ({ json: { statements: [{ text, sources: ['S1'] }] } }),
+      likelyCause: () => ({ json: { ...validTriage, summary: text, recommendedActions: [text] } }),
       question: (input) => callAnswer({ statements: [buildStatement(input, text)] }),
     },
     { config: asAdviser },
@@ -54,7 +53,7 @@ test('marks unknown addresses in the triage, an answer and the summary, and leav
   expect(JSON.stringify(summary)).toContain(text.replace('sso', 'sso [unverified]'));
 });
 
-describe('LLM triage', () => {
+describe('the triage of an incident that the model does not investigate', () => {
   test('is stored with its sources and changes neither the rule-based triage nor the policy decision', async () => {
     const { server, requests } = await startServerWithLlm({}, { config: asAdviser });
     const reference = await startTestServer();
@@ -76,7 +75,7 @@ describe('LLM triage', () => {
     ['JSON', { text: 'I think it is the memory.' }],
     ['key', { status: 401 }],
   ])('leaves the rule-based plan and a note that mentions "%s"', async (message, answer) => {
-    const { server } = await startServerWithLlm({ likelyCause: () => answer });
+    const { server } = await startServerWithLlm({ likelyCause: () => answer }, { config: asAdviser });
     await server.openApprovalRequest();
     const { reasoning } = await getDetails(server);
     expect(reasoning?.triage).toBeUndefined();
@@ -95,18 +94,27 @@ test('turns crashed LLM steps into notes and keeps the reason of the rule-based 
     'no cause was found',
   );
   const warnings = (await getDetails(server)).reasoning?.notes.filter(({ level }) => level === 'warning');
-  expect(warnings).toMatchObject([{ stage: 'triage' }, { stage: 'investigation' }]);
+  expect(warnings).toMatchObject([{ stage: 'investigation' }]);
 });
 
 test('keeps running jobs while many incidents wait for the model', async () => {
   const incidents = 12;
   const allWaiting = Promise.withResolvers<ScriptedReply>();
-  const { server, requests } = await startServerWithLlm({
-    likelyCause: () => {
-      if (requests.length === incidents) allWaiting.resolve({ json: validTriage });
-      return allWaiting.promise;
+  const { server, requests } = await startServerWithLlm(
+    {
+      finding: () => {
+        if (requests.length === incidents) allWaiting.resolve(answerWith());
+        return allWaiting.promise;
+      },
     },
-  });
+    {
+      config: ({ llm, workflow, ...rest }) => ({
+        ...rest,
+        llm: { ...llm, agent: { ...llm.agent, maxConcurrent: incidents } },
+        workflow: { ...workflow, groupWaitSeconds: 0 },
+      }),
+    },
+  );
   const scheduler = startScheduler(server.worker, server.ports.clock);
   onTestFinished(scheduler.stop);
   // One at a time: the clock stands still, so an incident that waited for another's read would never continue.
@@ -158,7 +166,7 @@ describe('a follow-up question', () => {
     await processLlmJob.invoke(server.ports, { kind: 'question', tenant, incident, question: question?.id });
     expect(requests).toHaveLength(2);
     await ask(server, 'When?');
-    expect(requests.at(-1)?.messages[0]?.text).toContain('Has this happened before?');
+    expect(JSON.stringify(requests.at(-1)?.messages)).toContain('Has this happened before?');
   });
 
   test.each([
@@ -183,7 +191,7 @@ test('deletes prompts, questions and the summary after the retention period', as
   await finishIncident(server);
   for (let count = 0; count < 6; count++) await ask(server, 'Why?');
   await applyRetention(server.ports, tenant, '2026-04-01T00:00:00.000Z');
-  expect((await getDetails(server)).summary?.text).toBe('The cart pods restarted. [S1]');
+  expect((await getDetails(server)).summary?.text).toContain('Nothing stands out.');
   await applyRetention(server.ports, tenant, '2027-01-01T00:00:00.000Z');
   expect((await server.ports.store.query({ pk: llmPartition(tenant, incident) })).items).toEqual([]);
 });

@@ -33,7 +33,7 @@ async function start() {
     const input = readAgentInput(request);
     if (input === undefined) return { status: 400 };
     if (input.turn === 0 && request.tools.includes('mcp')) return { calls };
-    if (input.messages[0]?.question) {
+    if (input.messages.at(-1)?.question) {
       const quote = input.turn === 0 ? undefined : lastLine;
       return callAnswer({ statements: [buildStatement(input, 'It ran out.', quote)] });
     }

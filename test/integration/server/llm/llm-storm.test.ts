@@ -44,7 +44,7 @@ async function simulateStorm(hasModel: boolean) {
   };
   const server = await startTestServer({
     config(config) {
-      for (const task of ['triage', 'summary'] as const) config.llm.tasks[task].enabled = false;
+      config.llm.tasks.triage.enabled = false;
       return config;
     },
     wrapPorts: (ports) => ({ ...ports, ...(hasModel && { llm: model }), clusters: { open: openCluster } }),

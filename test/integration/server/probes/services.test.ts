@@ -266,7 +266,7 @@ test('an enhanced run links to its base report, and says so if there is no LLM',
     hypothesis.issue = report?.issues[0]?.id ?? '';
     return { id, ...(await run(`/${id}/enhancements`)) };
   };
-  const { server } = await startServerWithLlm({ statements: () => ({ json: { hypotheses: [hypothesis] } }) });
+  const { server } = await startServerWithLlm({ hypotheses: () => ({ json: { hypotheses: [hypothesis] } }) });
   const { id, report } = await enhance(server);
   expect(report).toMatchObject({ summary: { issues: 2 }, enhanced: { baseReport: id, notes: [] } });
   expect(report?.issues[0]).toMatchObject({ hypothesis: 'It is broken.', evidence: [{ id: 'e1' }, { id: 'e2' }] });

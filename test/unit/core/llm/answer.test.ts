@@ -27,7 +27,7 @@ async function answer(write: (input: AgentInput) => Parameters<typeof callAnswer
   const { ports, close } = openOfflineLlm(loadConfig(undefined), model.env);
   onTestFinished(model.close);
   onTestFinished(close);
-  const ref = { tenant: 'test', incident: 'test', conversation: 'test', message: 'opening' };
+  const ref = { tenant: 'test', incident: 'test', message: 'opening' };
   const result = await investigate(ports, { ...ref, subject, cluster });
   if (result.status === 'paused') return expect.unreachable();
   return { result, requests: model.requests, ...applyInvestigation(result, subject, 'decide') };

@@ -1,5 +1,5 @@
 // A converted record can be valid and still mean something else. These tests ask the code that uses each record.
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readDefaultConfig, readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
@@ -7,6 +7,7 @@ import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts'
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import { mayBeIrreversible } from '../../../../src/contracts/remediation/irreversible-actions.ts';
 import { withActualAutonomy } from '../../../../src/core/learning/autonomy-decisions.ts';
+import { loadContext } from '../../../../src/core/llm/client.ts';
 import { buildReplacements } from '../../../../src/core/migrations/migrate.ts';
 import type { Item } from '../../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -149,4 +150,43 @@ test('a saved llm setting keeps only the prices that its owner changed or added'
   };
   const { settings } = await migrate(6, saved('llm', { ...defaults.llm, prices: { ...earlier, ...own } }));
   expect((await settings.read(tenant, 'llm')).value.prices).toEqual(own);
+});
+
+describe('the prompts and tasks of format 6', () => {
+  const summary = [
+    'Summarize an incident for an engineer who did not follow it. Use only the sources in the input.',
+    'Write in German.',
+  ].join('\n');
+  const planning = [
+    'With `answer`, report the root cause and recommend one plan. An on-call engineer reads your `title` first, checks your evidence and',
+    '- `plan`: the whole remedy, in order, as for `propose`. Every fix is a plan, whoever runs it: a user runs the steps that Mendgate may not,',
+    'Never scale the ledger.',
+  ].join('\n');
+
+  test("give the model the present instructions and all of the team's own", async () => {
+    const prompts = { ...defaults.prompts, investigation: 'Think of DNS first.', planning, summary };
+    const llm = { ...defaults.llm, tasks: { ...defaults.llm.tasks, summary: defaults.llm.tasks.triage } };
+    const { store, settings } = await migrate(6, saved('prompts', prompts), saved('llm', llm));
+    const model = { models: { cheap: ['small'], strong: ['large'] }, complete: () => expect.unreachable() };
+    const context = await loadContext(
+      { store, settings, llm: model, clock: { now: () => now } },
+      { tenant, incident: 'a', task: 'investigation', prompts: ['investigation', 'planning'] },
+    );
+    const system = context.ok ? context.value.system : '';
+    for (const part of [
+      'Think of DNS first.',
+      defaults.prompts.planning.trim(),
+      'Never scale the ledger.',
+      'in German',
+    ])
+      expect(system).toContain(part);
+    expect(system).not.toMatch(/`propose`|Summarize an incident|You triage/);
+  });
+
+  test('are refused in a file that still has the summary, with its replacement', () => {
+    const folder = createTempDir();
+    mkdirSync(join(folder, 'prompts'));
+    writeFileSync(join(folder, 'prompts', 'summary.md'), summary);
+    expect(() => readDefaultConfig(folder, layer)).toThrow('move its instructions to the prompts planning and triage');
+  });
 });

@@ -66,14 +66,6 @@ export async function selectRunbook(
   return { proposal: viable[0]?.proposal, refusals };
 }
 
-/** Whether an active runbook matches the incident and has not been tried. It may still be unable to run. */
-export async function hasMatchingRunbook(store: Store, incident: Incident): Promise<boolean> {
-  const tried = await listTriedRunbooks(store, incident);
-  return (await listCandidates(store, incident, undefined)).some(
-    (candidate) => !tried.includes(toStrategy(candidate.name, candidate.activeVersion)),
-  );
-}
-
 const toStrategy = (name: string, version: number | undefined): string => `runbook:${name}@${version}`;
 
 /** Builds the same runbook again. If it failed or was rejected, the next match follows, unless a user requested it. */
