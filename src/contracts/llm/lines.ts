@@ -5,7 +5,7 @@ import type { Observation } from './investigation.ts';
 /** Starts a heading. The source of the lines below it follows. */
 export const headingMarks = { cluster: '# ', context: '## ', notice: '### ' } as const;
 /** Takes the place of an ID in a notice, which cannot be cited. */
-export const noticeMark = '-';
+const noticeMark = '-';
 
 /** Counts like the columns of a spreadsheet: A to Z, then AA. */
 const toLetters = (count: number): string =>

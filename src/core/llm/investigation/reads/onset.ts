@@ -1,5 +1,5 @@
 // What ran or changed as a failure began. It can be in any namespace, and nothing need call it or depend on it.
-import { type Change } from '../../../../contracts/changes/change.ts';
+import type { Change } from '../../../../contracts/changes/change.ts';
 import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Diagnosis } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
