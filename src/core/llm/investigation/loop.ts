@@ -107,11 +107,15 @@ const answerTimeShare = 1 / 3;
 const requestTimeShare = 1 / 10;
 /**
  * The size of the messages at which the answer is requested (`reading`), and above which results are withheld (`total`).
- * The larger total keeps a result with all observations under the store's item size limit. The smaller one leaves room
- * for instructions and a reply in a context of 32,000 tokens, which some local servers truncate without an error.
+ * The largest total keeps a result with all observations under the store's item size limit. A smaller one leaves room
+ * for instructions and a reply. A local model is assumed to have 32,000 tokens, because some servers truncate without an error.
  */
-export const getLimitBytes = ({ isLocal }: CallContext) =>
-  isLocal ? { reading: 48_000, total: 60_000 } : { reading: 160_000, total: 240_000 };
+export function getLimitBytes({ isLocal, contextTokens = isLocal ? 32_000 : Number.POSITIVE_INFINITY }: CallContext) {
+  const total = Math.min(240_000, contextTokens * bytesPerContextToken);
+  return { reading: Math.min(160_000, total * 0.8), total };
+}
+/** The messages get five eighths of the context, at three bytes per token. */
+const bytesPerContextToken = (5 / 8) * 3;
 /** Replies in a row without progress, after which the answer is requested. */
 const maxIdleReplies = 3;
 /** How long tools may take before another attempt runs them again. */

@@ -402,8 +402,19 @@ describe('limits', () => {
     expect((await readTotal()).costUsd).toBeLessThan(0.6);
   });
 
-  test('asks a local model for the answer before the conversation outgrows a small context', async () => {
-    const { run, requests } = await setUp(meter(readMany(8000), true), 'openai', 'small');
+  test('a hosted model without a price reads until the token budget ends', async () => {
+    const { run, config, requests, readTotal } = await setUp(meter(readMany(3000), false), 'anthropic', 'claude-new-9');
+    config.llm.budget.perIncident.tokens = 100_000;
+    expect(await run()).toMatchObject({ ...answered, status: 'budget_limit' });
+    expect(requests.length).toBeGreaterThan(5);
+    expect((await readTotal()).unpricedTokens).toBeLessThan(100_000);
+  });
+
+  test.each([
+    ['openai', 'small'],
+    ['bedrock', 'mistral.mistral-large-2402-v1:0'],
+  ] as const)('on %s, asks %s for the answer before its small context is full', async (provider, model) => {
+    const { run, requests } = await setUp(meter(readMany(8000), true), provider, model);
     expect(await run()).toMatchObject({ ...answered, status: 'size_limit' });
     expect(JSON.stringify(requests.at(-1)?.body).length).toBeLessThan(65_000);
   });
