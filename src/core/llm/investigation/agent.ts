@@ -13,7 +13,7 @@ import { createReadTools, type ToolContext } from './tools.ts';
 /** What to investigate, where to read from, and whose budget pays. */
 export interface InvestigationRequest
   extends Background,
-    Pick<ToolContext, 'subject' | 'cluster' | 'aws' | 'sources' | 'recordToolCall' | 'search'> {
+    Pick<ToolContext, 'subject' | 'cluster' | 'aws' | 'sources' | 'code' | 'recordToolCall' | 'search'> {
   tenant: string;
   incident: string;
   /** Identifies what is asked. The same ID resumes that message of the incident's conversation. */
