@@ -5,7 +5,7 @@ import type { Span } from '../../../../contracts/common/spans.ts';
 import { vaultUsername } from './find-secrets.ts';
 import { toSnakeCase } from './names.ts';
 import { isNamedIdentifier, isUuid } from './standard-forms.ts';
-import { isRouteSegment, splitWords, withoutTerms } from './words.ts';
+import { isClientName, isRouteSegment, splitWords, withoutTerms } from './words.ts';
 
 const hasBothCases = (text: string): boolean => /[a-z]/.test(text) && /[A-Z]/.test(text);
 
@@ -26,7 +26,7 @@ const generatedSuffix = /^(?:[\da-f]{5,17}|[b-df-hj-np-tv-z\d]{5,10})$/;
 function isHarmlessAtom(atom: string, isInName: boolean): boolean {
   const rest = withoutTerms(atom);
   if (!/\d/.test(rest)) return isWords(rest);
-  if (numberPattern.test(atom) || atom.length < (hasBothCases(atom) ? 6 : 8)) return true;
+  if (numberPattern.test(atom) || isClientName(atom) || atom.length < (hasBothCases(atom) ? 6 : 8)) return true;
   return isInName
     ? /^[a-z]+\d{1,4}[a-z]?$/.test(rest) || generatedSuffix.test(atom)
     : /^(?:[a-z]+|[A-Z]+)\d$/.test(rest);
@@ -91,6 +91,25 @@ const isInRoute = (token: string, start: number, segment: string): boolean =>
   beforePathSegment.test(token.slice(0, start)) &&
   !token.includes('@', start);
 
+/** Limits the part of a regular expression that is read on each side of a word. */
+const maxPatternContext = 2000;
+
+/**
+ * Whether a token is words with a small number, among the alternatives of a regular expression that are mostly plain words.
+ * A password can have that form too, but not that company. Only a group or a `~` tells a pattern from a row of a table.
+ */
+function isNameInPattern(text: string, index: number, token: string): boolean {
+  const end = index + token.length;
+  if (text[index - 1] !== '|' && text[end] !== '|') return false;
+  if (token.length > 60 || !isRouteSegment(token.replace(/^\W+/, ''))) return false;
+  const before = text.slice(Math.max(0, index - maxPatternContext), end);
+  const start = Math.max(before.lastIndexOf('('), before.lastIndexOf('~'));
+  if (start <= Math.max(before.lastIndexOf('\n'), before.lastIndexOf(')'))) return false;
+  const [rest] = text.slice(end, end + maxPatternContext).split(/[\n)]/, 1);
+  const items = `${before.slice(start)}${rest}`.split('|');
+  return items.filter((item) => /^\D*[a-z]\D*$/i.test(item.slice(0, 60))).length >= Math.max(2, items.length / 2);
+}
+
 /**
  * Finds the values in configuration that do not have a harmless form. It needs no valid syntax, so it also works on
  * templates, scripts and files that were cut off.
@@ -106,6 +125,7 @@ export function* findUnknownValues(text: string, name: string): Generator<Span> 
     previous = token;
     if (/^[a-z]{1,7}:?$|^\d{1,20}$/.test(token)) continue;
     if (isExplainedByKey(key, token) || (!isFile && isExplainedByKey(name, token))) continue;
+    if (isNameInPattern(text, index, token)) continue;
     afterKey.lastIndex = index + token.replace(/:$/, '').length;
     if (/^-{0,2}[a-z][\w.-]{0,40}:?$/.test(token) && !/\d[a-z]/.test(token) && afterKey.test(text)) continue;
     const isLocation = location.test(token);
@@ -147,6 +167,7 @@ function hasPasswordForm(token: string): boolean {
         hasBothCases(part) &&
         /\d/.test(part) &&
         !numberPattern.test(part) &&
+        !isClientName(part) &&
         !/^[A-Za-z]+\d{1,2}$/.test(part),
     );
 }

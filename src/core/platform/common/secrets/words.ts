@@ -72,3 +72,9 @@ export function isRouteSegment(segment: string): boolean {
     isMostlyWords(splitWords(`${before} ${rest}`)),
   );
 }
+
+/** Whether a name says that it is that of an HTTP client, as `MJ12bot` and `360Spider` do. */
+export const isClientName = (name: string): boolean =>
+  /^[A-Za-z]{0,12}\d{1,3}(?:[A-Z][a-z]{2,12})?(?:bot|spider|crawler|fetcher|scanner|scraper|indexer|agent)$/.test(
+    name.replace(/[A-Z][a-z]+$/, (word) => word.toLowerCase()),
+  );

@@ -61,6 +61,8 @@ test.each([
   '<pool size="20"><gate>§</gate></pool>',
   'https://api.example.com/v1/§/forecast',
   'app/§@db.shop:1521/orders',
+  'alice|§|admin|active',
+  'if ($http_x_gate !~ (§|none)) { return 403; }',
 ])('keeps the keys and structure of %j', (form) => {
   const [masked] = maskJson(configure('file', form.replace('§', 'plum7tree4ever')));
   expect(masked?.data?.file).toBe(form.replace(/(?:app\/)?§/, 'secret:redacted'));
@@ -75,6 +77,9 @@ test.each([
   ['GIT_COMMIT', '9f2c4e6a8b0d1f3e5a7c9e1b3d5f7a909f2c4e6a'],
   ['LIMITS', 'memory=512Mi cpu=250m grace=1h30m since=2026-03-09T08:15:00Z'],
   ['PROXY', 'oauth2proxy'],
+  ['BLOCKED', 'MJ12bot,360Spider,Ai2Bot-Dolma'],
+  ['nginx.conf', 'if ($http_user_agent ~* (AhrefsBot|img2dataset|Scrapy|W3CLineMode)) {\n  return 403;\n}\n'],
+  ['rules', 'SetEnvIf User-Agent ~Scrapy|Nutch|html2text\nDeny from env\n'],
   ['FAILURE', 'Ec2LaunchTemplateNotFound'],
   ['LEADER', 'cart-7d9f8c6b5-x2k4p'],
   ['CONNECTOR', 'org.apache.coyote.http11.Http11NioProtocol'],
@@ -143,6 +148,7 @@ test.each([
   'at org.apache.coyote.http11.Http11Processor.service(Http11Processor.java:399) Fabric8Client Pool$Worker12',
   'X509Certificate Base64Decoder Inet4Address psycopg2.OperationalError HikariPool-1 Session@1a2b3c4d',
   'request_id=Hq7vLm2xTz trace 4bf92f3577b34da6a3ce929d0e0e4736 at 2026-03-09T08:15:00.123Z',
+  '"GET / HTTP/1.1" 403 "Mozilla/5.0 (compatible; MJ12bot/v1.4.8) 360Spider"',
   'took 1741508100000004 ns for order 4111111111111112',
   'rabbit@mq-0.mq.shop.svc.cluster.local git@github.com:shop/cart.git postgres://app@db.example.com/orders',
 ])('keeps the log line %s', (line) => expect(maskText(line)).toBe(line));
