@@ -12,6 +12,7 @@ import { waitForApproval } from '../src/core/steps/wait-for-approval.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { objects } from '../src/runtime/aws/ports/s3.ts';
+import { inventory } from '../src/runtime/aws/ports/system.ts';
 import { encryptor } from '../src/runtime/aws/ports/workflows.ts';
 
 /** Runs the workflow steps that need no cluster access. */
@@ -29,5 +30,5 @@ export const handler = createStepHandler(
     closeRemediation,
     runSelfTest,
   ],
-  { store, settings, objects, encryptor },
+  { store, settings, objects, inventory, encryptor },
 );

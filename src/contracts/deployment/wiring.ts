@@ -149,7 +149,7 @@ export const stepWiring = {
   'collect-evidence': collectionPorts,
   'check-diagnosis': collectionPorts,
   'check-temporary-change': ['clock', 'store', 'settings', 'clusters', 'aws', 'docker'],
-  'diagnose-incident': ['store', 'objects', 'settings'],
+  'diagnose-incident': ['inventory', 'store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'prepare-conversation': [...planningPorts, 'models'],
   'apply-answer': ['clock', 'store', 'objects', 'settings', 'clusters', 'aws', 'inventory', 'evidence'],

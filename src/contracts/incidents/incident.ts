@@ -76,6 +76,8 @@ export const Incident = z.strictObject({
   webhook: z.string(),
   /** Absent if the alerts are not about Kubernetes, or their cluster is not known. */
   cluster: z.string().optional(),
+  /** The name of the cluster in a user's kubeconfig, if that is not its ID. */
+  kubeContext: z.string().optional(),
   namespace: z.string().optional(),
   workload: z.string().optional(),
   /** What the first alert is about. */

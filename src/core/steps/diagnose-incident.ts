@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { getKubeContext } from '../../contracts/deployment/clusters.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import { describeGap, isUnexplained } from '../../contracts/diagnosis/gaps.ts';
@@ -57,7 +58,7 @@ export const diagnoseIncident = defineStep({
 });
 
 async function prepareDiagnosis(
-  { store, objects, settings }: StepPorts<'diagnose-incident'>,
+  { store, objects, settings, inventory }: StepPorts<'diagnose-incident'>,
   input: Input,
 ): Promise<ChangeSet<{ branch: DiagnosisOutcome; owner: RootCauseOwner | null }>> {
   const { tenant, incident, now } = input;
@@ -77,9 +78,12 @@ async function prepareDiagnosis(
   const exhaustedFixes = await loadExhaustedFixes({ store, settings }, located, suggested.findings, now);
   const result = withdrawFixes(suggested, exhaustedFixes);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
+  const cluster = inventory.clusters.find(({ id }) => id === located.cluster);
+  const kubeContext = cluster && getKubeContext(cluster);
   const next = applyDiagnosis(
     {
       ...located,
+      kubeContext: kubeContext === located.cluster ? undefined : kubeContext,
       notExamined: evidence.notExamined,
       isOutsideCluster: isOutsideCluster(located, result) || undefined,
       unrelated: result.unrelated,

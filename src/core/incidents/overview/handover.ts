@@ -214,12 +214,12 @@ const kindsWithLogs = new Set(['Deployment', 'StatefulSet', 'DaemonSet', 'Replic
 /** Quoting is not enough: a name could still be read as an option, or by the AWS CLI as a `file://` to load. */
 const isPlainName = (name: string | undefined): boolean => name === undefined || /^\w[\w.-]{0,252}$/.test(name);
 
-/** Lists read-only commands that show the broken resource. The kubectl context is assumed to have the cluster's ID. */
+/** Lists read-only commands that show the broken resource. They name the same context as a plan's commands. */
 function listInspections(incident: Incident): string[] {
   const subject = findSubject(incident);
   if (subject === undefined) return [];
   const { kind, name, region } = subject;
-  const { cluster, diagnosis } = incident;
+  const { cluster, kubeContext = cluster, diagnosis } = incident;
   const namespace = kind === 'Namespace' ? name : subject.namespace;
   if (![name, namespace, region].every(isPlainName)) return [];
   if (isAwsResource(subject)) {
@@ -228,8 +228,8 @@ function listInspections(incident: Incident): string[] {
     return command ? [formatCommand(`aws ${command}`, name, ...options)] : [];
   }
   const canDescribe = AnyKind.safeParse(kind).success && kind !== 'Namespace';
-  if (cluster === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
-  const kubectl = formatCommand('kubectl --context', cluster, ...(namespace ? ['-n', namespace] : []));
+  if (kubeContext === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
+  const kubectl = formatCommand('kubectl --context', kubeContext, ...(namespace ? ['-n', namespace] : []));
   const object = `${kind.toLowerCase()}/${name}`;
   const hasCrashed = diagnosis?.findings[0]?.evidence.some(({ ref }) => ref?.type === 'log' && ref.previous);
   return [

@@ -451,10 +451,14 @@ test.for<[string, Parts, object]>([
   ],
   [
     'a custom resource',
-    escalated({ cluster: 'prod', resource: { kind: 'Cache.example.com', namespace: 'shop', name: 'cart' } }),
+    escalated({
+      cluster: 'prod',
+      kubeContext: 'eu',
+      resource: { kind: 'Cache.example.com', namespace: 'shop', name: 'cart' },
+    }),
     commands(
-      'kubectl --context prod -n shop get pods -o wide',
-      'kubectl --context prod -n shop describe cache.example.com/cart',
+      'kubectl --context eu -n shop get pods -o wide',
+      'kubectl --context eu -n shop describe cache.example.com/cart',
     ),
   ],
   ['a name that the AWS CLI would load', inAws(awsKinds.queue, 'file:///etc/passwd'), commands()],
