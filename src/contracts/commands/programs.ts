@@ -15,7 +15,9 @@ export function renderProgram(command: Command, ref: Resource, location: Command
     ...(location.context ? [program === 'helm' ? '--kube-context' : '--context', location.context] : []),
     ...(ref.namespace ? ['-n', ref.namespace] : []),
   ];
-  return formatWords(program, ...addScope(args, scope));
+  // Otherwise, the command would read the lines that are pasted after it.
+  const input = args.some((arg) => /^--stdin\b/.test(arg)) ? ' </dev/null' : '';
+  return formatWords(program, ...addScope(args, scope)) + input;
 }
 
 const scopeFlag = /^(?:--(?:context|kube-context|namespace)(?:=|$)|-[A-Za-z]*n)/;

@@ -1,17 +1,12 @@
 // Edits a ConfigMap that holds credentials without storing them. The plan has placeholders in their place, and the
 // executor fills them in from the live object.
-import { type Json, parseTrustedJson } from '../../contracts/common/json.ts';
+import type { Json } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
+import type { PatchStep } from '../../contracts/remediation/step.ts';
 import { isDistinctive } from '../platform/common/evidence-redactor.ts';
 import { getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
 import { createRedactor, hasPlaceholder, hide, redactJson } from '../platform/common/redaction.ts';
-
-const placeholder = /secret:(?:[\da-f]{8}|redacted)/g;
-
-/** Makes all placeholders equal, so that values can be compared whichever key their pseudonyms have. */
-export const dropPseudonyms = <T>(value: T): T =>
-  parseTrustedJson(JSON.stringify(value).replace(placeholder, hide('')));
+import { listPlaceholders, maskReversibly, replacePlaceholders } from './masked-text.ts';
 
 /** Returns a ConfigMap as a plan may store it. Any other object is returned unchanged. */
 export const redactConfigMap = (object: KubeObject): KubeObject =>
@@ -22,21 +17,13 @@ export const redactConfigMap = (object: KubeObject): KubeObject =>
  * in order. A text with another number of placeholders is returned unchanged.
  */
 export function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
-  const secrets = new Map<string, string>();
-  const reveal = (text: string): string => text.replace(placeholder, (found) => secrets.get(found) ?? found);
-  const numbered = createRedactor((secret) => {
-    const id = `secret:${String(secrets.size).padStart(8, 'f')}`;
-    // A later pass can find a secret around an earlier placeholder.
-    secrets.set(id, reveal(secret));
-    return id;
-  }).json(live, '');
+  const { masked, reveal } = maskReversibly(live, createRedactor);
   return function fill(value, keys): unknown {
     if (typeof value === 'string') {
-      const current = getValueAt(numbered, keys);
-      const ids = (current.found && String(current.value).match(placeholder)) || [];
-      if (ids.length !== value.match(placeholder)?.length) return value;
-      let index = 0;
-      return value.replace(placeholder, () => reveal(ids[index++] ?? ''));
+      const current = getValueAt(masked, keys);
+      const own = current.found ? listPlaceholders(String(current.value)) : [];
+      if (own.length !== listPlaceholders(value).length) return value;
+      return replacePlaceholders(value, () => reveal(own.shift() ?? ''));
     }
     if (typeof value !== 'object' || value === null) return value;
     if (Array.isArray(value)) return value.map((item, index) => fill(item, [...keys, String(index)]));
@@ -49,26 +36,19 @@ export const canRestoreCredentials = (before: KubeObject, after: KubeObject): bo
   isJsonEqual(createCredentialFiller(before)(redactConfigMap(after), []), after) &&
   isJsonEqual(createCredentialFiller(after)(redactConfigMap(before), []), before);
 
-/** Lists the credentials that redaction finds in an object. */
-export function listCredentials(object: KubeObject): string[] {
+/** Lists the credentials that redaction finds in an object or a text. */
+export function listCredentials(value: unknown): string[] {
   const secrets: string[] = [];
   createRedactor((secret) => {
     secrets.push(secret);
     return hide(secret);
-  }).json(object, '');
+  }).json(value, '');
   return secrets;
 }
 
 /** Whether a text has one of an object's credentials in a place where redaction does not recognize it. */
 export const repeatsCredential = (object: KubeObject, text: string): boolean =>
   listCredentials(object).some((secret) => isDistinctive(secret) && text.includes(secret));
-
-/** Whether a change of a redacted value adds, removes or edits a line that has a credential. */
-export function changesCredentialLine({ before, after }: FieldChange): boolean {
-  const listHiddenLines = (value: Json = null) =>
-    (typeof value === 'string' ? value.split('\n') : [value]).filter(hasPlaceholder);
-  return !isJsonEqual(listHiddenLines(before), listHiddenLines(after));
-}
 
 /**
  * Returns a step on a ConfigMap with the credentials of the live object. If anything else in a text has changed, the

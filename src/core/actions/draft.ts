@@ -2,7 +2,7 @@ import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
-import { sequenceActionId } from '../../contracts/remediation/sequence.ts';
+import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
 import { hasPlaceholder } from '../platform/common/redaction.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal } from './action.ts';
 
@@ -12,9 +12,10 @@ export function draftAction(
   call: Pick<ActionCall, 'params'>,
   context: ActionContext,
 ): ActionDraft | ActionRefusal {
-  // Parameters are the only part of a patch that comes from redacted evidence. A revert also has some that it
-  // only compares, so it checks what it writes. A sequence drafts each of its steps here.
-  if (!isRevertAction(action.id) && action.id !== sequenceActionId && hasPlaceholder(call.params))
+  // Parameters are the only part of a patch that comes from redacted evidence. A revert and a patch put the
+  // masked values back, so they check what they write. A sequence drafts each of its steps here.
+  const checksValues = isRevertAction(action.id) || [patchActionId, sequenceActionId].includes(action.id);
+  if (!checksValues && hasPlaceholder(call.params))
     return {
       refused: `a value for ${action.id} was redacted because it looks like a secret: enter it where the object is defined`,
     };

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { patchActionId } from '../../contracts/remediation/sequence.ts';
 import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
+import { hasPlaceholder, redactJson } from '../platform/common/redaction.ts';
 import type { Action, ActionContext, ActionRefusal } from './action.ts';
 import { recreationRules } from './changes/recreate.ts';
 import { draftConfigMap, draftPatch, revertRules } from './changes/revert.ts';
@@ -14,8 +15,9 @@ import { applyDefaults } from './changes/revisions.ts';
 import { consumerKinds, restartConsumers } from './changes/support.ts';
 import { listConsumers } from './consumers.ts';
 import { findTarget } from './edit.ts';
+import { dropPseudonyms, editValue, maskObject, replacePlaceholders } from './masked-text.ts';
 import type { ChangeSummary } from './objects/define.ts';
-import { containsCredential, toDraft } from './objects/define.ts';
+import { toDraft } from './objects/define.ts';
 import { nameField, parsePath, pathPattern, readField, toId, type Update, update } from './patch-path.ts';
 import { formatAmount } from './quantities.ts';
 import { isEdit } from './sequence.ts';
@@ -98,11 +100,14 @@ function applyEdits(
     // Only the schema of a custom resource says how its values are stored.
     const store = (item: Json) => (isKnownKind(object.kind) ? toStoredForm(keys, item) : item);
     const value = given === undefined ? undefined : replace === undefined ? store(given) : String(given);
-    const result = applyEdit(after, keys, replace, value);
+    const result = applyEdit(after, path, replace, value);
     if ('refused' in result) return { refused: `${path} ${result.refused}` };
     const edited = result.value as KubeObject;
-    const original = readField(object, path);
-    const isOtherPart = replace !== undefined && typeof original === 'string' && original.includes(replace);
+    const original = readField(maskObject(object).masked, path);
+    const isOtherPart =
+      replace !== undefined &&
+      typeof original === 'string' &&
+      dropPseudonyms(original).includes(dropPseudonyms(replace));
     if (!isOtherPart && overwritesEdit(object, after, edited))
       return { refused: `${path} changes the result of an earlier edit: give each field its final value once` };
     const fields = listChangedFields(after, edited).map(({ id }) => id);
@@ -112,7 +117,11 @@ function applyEdits(
     for (const id of fields) changed.add(id);
     if (input !== undefined) for (const id of fields) enteredFields.add(id);
     after = edited;
-    clauses.push(describeEdit(keys, replace, value));
+    // The title is also that of a commit, whose readers know no pseudonyms.
+    const shown = hasPlaceholder([replace, value])
+      ? replacePlaceholders({ replace, value }, () => '…')
+      : { replace, value };
+    clauses.push(describeEdit(keys, shown.replace, shown.value));
   }
   return clauses.length > 0 ? { after, clauses, enteredFields } : { refused: 'the edits change nothing' };
 }
@@ -128,19 +137,20 @@ function describeEdit(keys: readonly string[], replace: string | undefined, valu
 /** These say which object it is, or belong to controllers. */
 const fixedField = /^(?:apiVersion|kind|status|metadata(?!\.(?:labels|annotations)(?:\.|$)))(?:\.|$)/;
 
-function applyEdit(object: KubeObject, keys: string[], replace: string | undefined, value: Json | undefined): Update {
-  if (fixedField.test(keys.map(toId).join('.'))) return { refused: 'cannot be edited' };
+function applyEdit(object: KubeObject, path: string, replace: string | undefined, value: Json | undefined): Update {
+  const keys = parsePath(object.kind, path);
+  if (fixedField.test(keys.map(toId).join('.')))
+    return { refused: 'cannot be edited: choose a label, an annotation or a field of its content' };
   if (keys.some((key) => /^(?:__proto__|constructor|prototype)$/.test(toId(key)) || key === '["-"]'))
     return { refused: 'is no field' };
-  if (value !== undefined && containsCredential({ [nameField(keys)]: value }))
-    return { refused: 'would get a value that looks like a credential, which a plan must not store' };
-  return update(object, keys, (current) => {
-    if (replace === undefined) return { value };
-    const parts = typeof current === 'string' ? current.split(replace) : [''];
-    if (parts.length === 2) return { value: parts.join(String(value ?? '')) };
-    if (parts.length === 1) return { refused: 'does not have the text to replace: copy it exactly' };
-    return { refused: `has the text to replace ${parts.length - 1} times: include more of its line` };
-  });
+  if (hasPlaceholder(path)) return { refused: 'has a masked part: choose an element by its position' };
+  const written = { [nameField(keys)]: value };
+  if (redactJson(written) !== written)
+    return { refused: 'would get a value that looks like a credential: replace only the text beside it' };
+  const { masked, reveal } = maskObject(object);
+  return update(object, keys, (real) =>
+    editValue({ real, masked: readField(masked, path), reveal }, { replace, value }),
+  );
 }
 
 const probeDefaults = { timeoutSeconds: 1, periodSeconds: 10, successThreshold: 1, failureThreshold: 3 };

@@ -1,11 +1,11 @@
 // Reads which objects a call of kubectl names. Pages are often written for an example, and for a current namespace.
 
 import type { Command, Word } from 'unbash';
-import { kinds } from '../../contracts/kubernetes/core.ts';
 import type { RunbookParameter } from '../../contracts/runbooks/definition.ts';
+import { memoize } from '../platform/common/redaction.ts';
+import { declareOptions, findSubcommand, parseKubectlType } from '../policy/command-guard/kubectl.ts';
 import { type Arguments, createArgumentParser } from '../policy/command-guard/patterns.ts';
-import { kubectl } from '../policy/command-guard/rules/containers.ts';
-import { fromLabel, referTo, shortNames, type Template } from './placeholders.ts';
+import { fromLabel, referTo, type Template } from './placeholders.ts';
 import { applyEdits, type Edit, getText, listNodes, parseCode, unquote } from './syntax.ts';
 
 /** What a call is about. `kind` is in lower case, and `index` is the position of the argument that has the name. */
@@ -19,21 +19,14 @@ interface Subject {
 export const exampleValue =
   /(?<![\w-])((my|your)([-_]|app|name|pod)|test\.)|\b(example|foo|path\/to)\b|xxx|yyyy|\.\.\./i;
 
-const parseArguments = createArgumentParser({
-  ...kubectl,
-  ignoreCase: false,
-  valueOptions: `${kubectl.valueOptions} --tail --since --since-time --template --timeout --for --revision --raw`,
-  flags: `${kubectl.flags} -p --previous -f --follow --all-containers --prefix --timestamps --show-labels`,
-});
+const getParser = memoize((verb) => createArgumentParser({ names: 'kubectl', ...declareOptions(verb) }));
+
+/** An option such as `-f` takes a value with one subcommand and none with another, so that is found first. */
+const parseArguments = (args: readonly string[]): Arguments =>
+  getParser(getParser('')(args).operands.find(({ ambiguous }) => !ambiguous)?.text ?? '')(args);
+
 /** The name of a workload, followed by what its controller adds for a pod. */
 const podName = /^([a-z][a-z\d-]{0,50}?)(-\d+|(-[a-z\d]{8,10}(?<=\d.{0,9}))?-[a-z\d]{5})?$/;
-const knownKinds = new Map(
-  Object.entries(kinds)
-    .filter(([kind]) => !kind.endsWith('Metrics'))
-    .flatMap(([kind, { plural, namespaced }]) =>
-      [kind.toLowerCase(), plural].map((name) => [name, { kind: kind.toLowerCase(), namespaced }] as const),
-    ),
-);
 
 /** Whether a program is kubectl, or takes the same arguments. */
 export const isKubectl = (program: string): boolean => ['kubectl', 'k', 'oc'].includes(program);
@@ -41,27 +34,24 @@ export const isKubectl = (program: string): boolean => ['kubectl', 'k', 'oc'].in
 const findOption = ({ options }: Arguments, ...names: string[]) => options.findLast(({ name }) => names.includes(name));
 const hasOption = (call: Arguments, ...names: string[]): boolean => findOption(call, ...names) !== undefined;
 
-function toKind(type: string): string {
-  const name = type.toLowerCase();
-  return shortNames.get(name) ?? knownKinds.get(name)?.kind ?? name;
-}
+const toKind = (type: string): string => parseKubectlType(type).kind?.toLowerCase() ?? type.toLowerCase();
 
 function readSubject({ operands, dashes = Infinity }: Arguments): Subject {
   // What follows an unknown option is usually its value.
-  const [first, ...rest] = operands.filter(({ index, ambiguous }) => index < dashes && !ambiguous);
-  const verb = first?.text ?? '';
+  const words = operands.filter(({ index, ambiguous }) => index < dashes && !ambiguous);
+  const [verb = '', ...rest] = words.map(({ text }) => text);
+  const toNames = (start: number) => words.slice(start).map(({ text, index }) => ({ name: text, index }));
   if (verb === 'events') return { verb, kind: 'event', names: [] };
-  if (verb === 'adm' && rest[0]?.text === 'node-logs')
-    return { verb, kind: 'node', names: rest.slice(1).map(({ text, index }) => ({ name: text, index })) };
-  const takesPod = ['logs', 'exec', 'rsh'].includes(verb);
-  if (!takesPod && !['get', 'describe', 'top', 'wait', 'rollout', 'delete'].includes(verb))
-    return { verb, kind: undefined, names: [] };
-  const [head, ...others] = verb === 'rollout' ? rest.slice(1) : rest;
-  if (head === undefined) return { verb, kind: takesPod ? 'pod' : undefined, names: [] };
-  const [type = '', name] = head.text.split('/');
-  if (name !== undefined) return { verb, kind: toKind(type), names: [{ name, index: head.index }] };
-  if (takesPod) return { verb, kind: 'pod', names: [{ name: type, index: head.index }] };
-  return { verb, kind: toKind(type), names: others.map(({ text, index }) => ({ name: text, index })) };
+  // These two are subcommands of oc.
+  if (verb === 'adm' && rest[0] === 'node-logs') return { verb, kind: 'node', names: toNames(2) };
+  const { type, length = 0 } = findSubcommand([verb === 'rsh' ? 'exec' : verb, ...rest]) ?? {};
+  // A new object has the name that the page gives it.
+  if (type === undefined || verb === 'create' || verb === 'run') return { verb, kind: undefined, names: [] };
+  const [head, ...others] = toNames(length);
+  if (head === undefined) return { verb, kind: type === 'operand' ? undefined : type, names: [] };
+  const [written = '', name] = head.name.split('/');
+  if (name !== undefined) return { verb, kind: toKind(written), names: [{ name, index: head.index }] };
+  return type === 'operand' ? { verb, kind: toKind(written), names: others } : { verb, kind: type, names: [head] };
 }
 
 /** Whether a call only mentions a subcommand, as `kubectl logs` does, or does not select objects in one valid way. */
@@ -115,7 +105,7 @@ const listCalls = (code: string): Call[] =>
 
 /** An object of an unknown kind is more often in a namespace than not, and kubectl ignores a needless one. */
 const isNamespaced = (kind: string | undefined): boolean =>
-  knownKinds.get(kind ?? '')?.namespaced ?? kind !== undefined;
+  kind !== undefined && (parseKubectlType(kind).namespaced ?? true);
 
 /** Returns the namespace that a command makes the current one, as it is written. */
 export function findSelectedNamespace(code: string): string | undefined {

@@ -3,6 +3,7 @@
 import type { SyntaxNode, Word } from 'unbash';
 import { splitCamelCase } from '../../contracts/knowledge/text.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../contracts/runbooks/definition.ts';
+import { shortNames } from '../policy/command-guard/kubectl.ts';
 import { secretName } from '../policy/command-guard/rules/credentials.ts';
 import {
   anglePlaceholder,
@@ -29,29 +30,6 @@ const scrapeLabels = ['job', 'service', 'endpoint'];
 const bracketPlaceholder = /\[((?:[A-Z]{2}|[a-z]{3})[\w|-]{0,58})\]|(?<![$%@])\{([A-Za-z][\w-]{1,60})\}/g;
 const capitalsPlaceholder = /(?<=^|[=/])[A-Z]+(?:_[A-Z]+)+$/;
 
-/** The short names of Kubernetes resources. kube-state-metrics names its labels after the long ones. */
-export const shortNames: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    cj: 'cronjob',
-    cm: 'configmap',
-    deploy: 'deployment',
-    ds: 'daemonset',
-    ev: 'event',
-    hpa: 'horizontalpodautoscaler',
-    no: 'node',
-    ns: 'namespace',
-    pdb: 'poddisruptionbudget',
-    po: 'pod',
-    pv: 'persistentvolume',
-    pvc: 'persistentvolumeclaim',
-    rs: 'replicaset',
-    sa: 'serviceaccount',
-    sc: 'storageclass',
-    sts: 'statefulset',
-    svc: 'service',
-  }),
-);
-
 /** Returns the expression that reads a parameter. */
 export const referTo = (parameter: string): string => `\${{ params.${parameter} }}`;
 
@@ -76,6 +54,7 @@ function nameParameter(placeholder: string): string {
       .match(/[a-z\d]+/g) ?? [];
   const significant = words.filter((word) => !filler.test(word)).join('_');
   const name = /^[a-z]/.test(significant) ? significant : words.join('_');
+  // kube-state-metrics names its labels after the long names of types.
   return shortNames.get(name) ?? name.slice(0, 60);
 }
 

@@ -18,7 +18,7 @@ import { formatObjectRef } from '../evidence/finding.ts';
 import { createPseudonymizer } from '../platform/common/evidence-redactor.ts';
 import { formatPointer, getValueAt, parsePointer } from '../platform/common/json.ts';
 import { createMasker, redactPlan } from '../platform/common/masking.ts';
-import { hasPlaceholder, isVariable } from '../platform/common/redaction.ts';
+import { isPlaceholder, isVariable } from '../platform/common/redaction.ts';
 
 /**
  * Returns a plan as users see it: redacted, and with the diff of its steps instead of the stored one. Only a fix that a
@@ -207,13 +207,13 @@ function pickPaths(value: unknown, paths: readonly (readonly string[])[]): unkno
 const hasName = (value: unknown): value is { name: string } =>
   typeof value === 'object' && value !== null && 'name' in value && typeof value.name === 'string';
 
-/** Hides the variables that have a masked part, and marks those that differ from the value recorded in `previous`. */
+/** Hides the variables that are masked as a whole, and marks those that differ from the value recorded in `previous`. */
 function hideVariables(value: unknown, previous: Map<string, string>, path = ''): unknown {
   if (!isVariable(value))
     return mapChildren(value, (child, key) =>
       hideVariables(child, previous, `${path}/${key === '' && hasName(child) ? child.name : key}`),
     );
-  if (!hasPlaceholder(value.value)) return value;
+  if (!isPlaceholder(value.value)) return value;
   const isChanged = (previous.get(path) ?? value.value) !== value.value;
   previous.set(path, value.value);
   return { ...value, value: isChanged ? '(hidden, changed)' : '(hidden)' };

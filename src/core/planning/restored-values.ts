@@ -11,6 +11,7 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type SourcedCall } from '../../contracts/remediation/plan.ts';
 import { isTrusted, type ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
+import { hasHiddenValue, matchLiveValues } from '../actions/changes/hidden-values.ts';
 import { isReleaseMetadata } from '../actions/safety/effects/describe-edit.ts';
 import { compareLines, type FieldEdit, listFieldEdits } from '../actions/safety/effects/field-edits.ts';
 import { isCommandWord } from '../actions/safety/effects/quoting.ts';
@@ -23,7 +24,6 @@ import { toTarget } from '../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { hasPlaceholder } from '../platform/common/redaction.ts';
 
 /** A call and its draft, in which each restored value has its true source. */
 export interface DraftedCall {
@@ -135,7 +135,10 @@ function undoesAll({ writes, steps = [] }: ActionDraft, parts: readonly ReleaseP
     if (write !== undefined) {
       const made = listEdits(write);
       const isMade = ({ id, after }: FieldEdit) => made.some((edit) => edit.id === id && edit.after === after);
-      const needed = listFieldEdits(write.object, revert(write.object, listChanges(parts, object)) ?? write.object);
+      const needed = listFieldEdits(
+        write.object,
+        revert(write.object, listWrittenChanges(parts, write)) ?? write.object,
+      );
       return needed.every((edit) => isMade(edit) || isReleaseMetadata(edit, cluster, object));
     }
     const values = steps
@@ -146,12 +149,19 @@ function undoesAll({ writes, steps = [] }: ActionDraft, parts: readonly ReleaseP
   });
 }
 
+/** Lists the changes of a resource that can be undone. */
 const listChanges = (parts: readonly ReleasePart[], resource: Resource): FieldDiff[] =>
-  parts.filter(({ object }) => toTargetKey(object) === toTargetKey(resource)).flatMap(({ fields = [] }) => fields);
+  parts
+    .filter(({ object }) => toTargetKey(object) === toTargetKey(resource))
+    .flatMap(({ fields = [] }) => fields.filter((field) => !hasHiddenValue(field)));
+
+/** Lists the changes of the object of a write, with the values that this object has in place of their placeholders. */
+const listWrittenChanges = (parts: readonly ReleasePart[], { object }: Write): readonly FieldDiff[] =>
+  matchLiveValues(object, listChanges(parts, toTarget(object)));
 
 /** Returns an object as it would be without some changes, or undefined if none of them can be undone. */
 function revert<T>(object: T, changes: readonly FieldDiff[]): T | undefined {
-  const fields = changes.filter((field) => !hasPlaceholder(field.before ?? null) && isInEffect(object, field));
+  const fields = changes.filter((field) => isInEffect(object, field));
   const result = revertFields(object, fields);
   return fields.length > 0 && result.is === 'reverted' ? result.object : undefined;
 }
@@ -161,7 +171,7 @@ const isRestoredEdit = (write: Write, edit: FieldEdit, parts: readonly ReleasePa
 
 /** Whether the whole value that an edit belongs to is as it was before these changes. */
 function isRestoredWhole(write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean {
-  const earlier = revert(write.object, listChanges(parts, toTarget(write.object)));
+  const earlier = revert(write.object, listWrittenChanges(parts, write));
   if (earlier === undefined) return false;
   const paths = locateWholeValue(edit, write.object, earlier);
   const planned = readFields(getWrittenObject(write), paths);
@@ -194,7 +204,7 @@ function locateWholeValue(edit: FieldEdit, present: KubeObject, earlier: KubeObj
 
 /** Whether an edit of a text undoes some of the recorded hunks, or puts back some of their lines, and does nothing else. */
 function undoesHunks(write: Write, edit: FieldEdit, parts: readonly ReleasePart[]): boolean {
-  const hunks = listChanges(parts, toTarget(write.object)).filter(({ context }) => context !== undefined);
+  const hunks = listWrittenChanges(parts, write).filter(({ context }) => context !== undefined);
   const readWithout = (changes: FieldDiff[]) => listFields(revert(write.object, changes)).get(edit.id)?.text;
   const earlier = readWithout(hunks);
   if (edit.after === undefined || earlier === undefined) return false;

@@ -3,9 +3,11 @@ import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { listCredentials } from '../actions/credentials.ts';
+import { listPlaceholders, maskObject } from '../actions/masked-text.ts';
 import { diffValues, diffWhole } from '../platform/common/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { redactJson } from '../platform/common/redaction.ts';
+import { createRedactor, hasPlaceholder, hide, redactJson } from '../platform/common/redaction.ts';
 
 /** Source: the `patchMergeKey` of each list in the Kubernetes API. */
 const mergeKeys = new Map([
@@ -146,8 +148,24 @@ export function buildMergePatch(
   return patch;
 }
 
-/** Whether the new value looks like a secret. */
-export function setsSecret({ path, after }: SourceChange): boolean {
+/** Whether the new value has a secret that the old one lacks. */
+export function setsSecret({ path, before, after }: SourceChange): boolean {
   const fields = withField({}, path, after);
-  return !isJsonEqual(fields, redactJson(fields));
+  const old = listCredentials(withField({}, path, before));
+  // What remains after the known credentials are hidden can still be a personal identifier.
+  const rest = createRedactor(hide).json(fields, '');
+  return listCredentials(fields).some((secret) => !old.includes(secret)) || !isJsonEqual(rest, redactJson(rest));
+}
+
+/** Whether the value that a change replaces has a credential, or a placeholder for one. */
+export const holdsSecret = ({ path, before }: SourceChange): boolean =>
+  hasPlaceholder(redactJson(withField({}, path, before)));
+
+/** Lists the masked values that a change leaves in its field. Do not store or log them. */
+export function listKeptSecrets({ path, before, after }: SourceChange): string[] {
+  const [old = [], updated = []] = [before, after].map((value) => {
+    const { masked, reveal } = maskObject(withField({}, path, value) as KubeObject);
+    return listPlaceholders(masked).map(reveal);
+  });
+  return old.filter((secret) => updated.includes(secret));
 }

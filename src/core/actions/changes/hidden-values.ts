@@ -1,58 +1,67 @@
 // Recorded changes are redacted, and the objects that plans are built from are not.
 import { type FieldDiff, formatFieldName } from '../../../contracts/changes/change.ts';
-import type { Json } from '../../../contracts/common/json.ts';
+import { anonymousPlaceholder } from '../../../contracts/common/placeholders.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PlanInput } from '../../../contracts/remediation/plan.ts';
 import { splitLines } from '../../evidence/changes/lines.ts';
 import { getField } from '../../evidence/changes/revert.ts';
-import { isJsonEqual } from '../../platform/common/json.ts';
-import { maskJson } from '../../platform/common/masking.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import { dropPseudonyms } from '../credentials.ts';
+import { dropPseudonyms, listPlaceholders, maskObject, replacePlaceholders } from '../masked-text.ts';
 import { containsCredential } from '../objects/define.ts';
 
 /**
- * Replaces the redacted parts of `after` and its context with the live values that they stand for, so that they can be
- * found. Two hidden values cannot be told apart here. The finding's precondition compares their keyed hashes.
+ * Replaces the placeholders of some changes with the live values that they stand for, so that the changes can be found
+ * and reverted. Two hidden values cannot be told apart here. The finding's precondition compares their keyed hashes.
  */
 export function matchLiveValues(object: KubeObject, fields: readonly FieldDiff[]): readonly FieldDiff[] {
   if (!hasPlaceholder(fields)) return fields;
-  const masked = maskJson(object);
+  const { masked, reveal } = maskObject(object);
   return fields.map((field) => {
-    const [live, hidden] = [getField(object, field.path), getField(masked, field.path)];
-    // An object from the evidence has pseudonyms itself.
-    if (live === undefined || hidden === undefined || hasPlaceholder(live)) return field;
-    const { before, after, context } = field;
-    // A hidden part that both versions of a list or map have is unchanged, so the revert leaves it alone.
-    if (typeof before === 'object' && hasPlaceholder(before)) return field;
-    if (context === undefined)
-      return after !== undefined && isJsonEqual(dropPseudonyms(after), hidden)
-        ? { ...field, after: live as Json }
-        : field;
-    const [lines, hiddenLines] = [splitLines(String(live)), splitLines(String(hidden))];
-    if (lines.length !== hiddenLines.length) return field;
-    const positions = Map.groupBy(hiddenLines.keys(), (index) => hiddenLines[index]);
-    const toLive = (text: Json | undefined) =>
-      splitLines(String(text ?? ''))
-        .map((line) => {
-          const [position = -1, ...others] = (hasPlaceholder(line) && positions.get(dropPseudonyms(line))) || [];
-          return (others.length === 0 && lines[position]) || line;
-        })
-        .join('');
+    const { before, after, context, path } = field;
+    const live = Map.groupBy(listMaskedLines(getField(masked, path)), dropPseudonyms);
+    const recorded = Map.groupBy(listMaskedLines([context?.above, after, context?.below]), dropPseudonyms);
+    const values = new Map<string, string>();
+    for (const [form, lines] of recorded) {
+      const own = live.get(form)?.length === lines.length ? listPlaceholders(live.get(form)).map(reveal) : [];
+      for (const [index, placeholder] of listPlaceholders(lines).entries()) {
+        const value = own[index];
+        // An object from the evidence has pseudonyms itself, which must be the recorded ones.
+        if (value !== undefined && dropPseudonyms(value) === value) values.set(placeholder, value);
+      }
+    }
+    const fill = <T>(value: T): T => replacePlaceholders(value, (found) => values.get(found) ?? found);
     return {
       ...field,
-      after: toLive(after),
-      context: { ...context, above: toLive(context.above), below: toLive(context.below) },
+      ...(before !== undefined && !hasHiddenValue(field) && { before: fill(before) }),
+      ...(after !== undefined && { after: fill(after) }),
+      ...(context && { context: fill(context) }),
     };
   });
 }
 
-/** Whether a field is a text whose earlier value was redacted. */
-export const hasHiddenText = ({ before }: FieldDiff): boolean => typeof before === 'string' && hasPlaceholder(before);
+/** Lists the lines of a value that have a placeholder. Their order does not depend on that of any keys. */
+function listMaskedLines(value: unknown): string[] {
+  if (typeof value === 'string') return value.split('\n').filter((line) => listPlaceholders(line).length > 0);
+  if (Array.isArray(value)) return value.flatMap(listMaskedLines);
+  const fields = asRecord(value);
+  return Object.keys(fields)
+    .sort()
+    .flatMap((key) => listMaskedLines(fields[key]));
+}
+
+/** Whether a change has removed or replaced a masked value. One that both versions have is still in the object. */
+export function hasHiddenValue({ before = null, after }: FieldDiff): boolean {
+  const kept = listPlaceholders(after).filter((placeholder) => placeholder !== anonymousPlaceholder);
+  return hasPlaceholder(before) && listPlaceholders(before).some((placeholder) => !kept.includes(placeholder));
+}
+
+/** Whether a field is a text with an earlier value that was redacted, and is gone. */
+export const hasHiddenText = (field: FieldDiff): boolean => typeof field.before === 'string' && hasHiddenValue(field);
 
 /** Asks for the one earlier value that was redacted only for its form. A credential is never asked for. */
 export function askForHiddenValue(fields: readonly FieldDiff[]): PlanInput[] | undefined {
-  const [field, ...others] = fields.filter(({ before = null }) => hasPlaceholder(before));
+  const [field, ...others] = fields.filter(hasHiddenValue);
   if (field === undefined || others.length > 0 || !hasHiddenText(field)) return undefined;
   const before = dropPseudonyms(String(field.before));
   if (splitLines(before).length > 1) return undefined;

@@ -6,14 +6,14 @@ import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
-import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { getValueAt, isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { listConsumers } from '../consumers.ts';
-import { canRestoreCredentials, changesCredentialLine, redactConfigMap, repeatsCredential } from '../credentials.ts';
+import { canRestoreCredentials, redactConfigMap, repeatsCredential } from '../credentials.ts';
 import { diffFields, findTarget } from '../edit.ts';
+import { listPlaceholders } from '../masked-text.ts';
 import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, templateKinds } from '../workloads/workload.ts';
@@ -106,7 +106,6 @@ function formatTitle(context: ActionContext, fields: readonly FieldDiff[]): stri
   return canNameFields(main) ? `${title} to revision ${revision}` : `Roll ${name} back to revision ${revision}`;
 }
 
-const maxDescribedFields = 5;
 /** Leaves out labels and annotations, unless there is nothing else. */
 function listMainFields(fields: readonly FieldDiff[]): readonly FieldDiff[] {
   const main = fields.filter(({ path }) => !path.includes('metadata'));
@@ -117,17 +116,9 @@ function listMainFields(fields: readonly FieldDiff[]): readonly FieldDiff[] {
 export const formatReleaseTitle = (names: readonly string[]): string =>
   `Undo the release of ${names.length > 2 ? `${names[0]} and ${names.length - 1} more objects` : names.join(' and ')}`;
 
-/** Describes the main fields of a change precisely enough to undo it by hand. */
-function describeFields(all: readonly FieldDiff[]): string {
-  const fields = listMainFields(all);
-  const omitted = fields.length - maxDescribedFields;
-  return `${fields.slice(0, maxDescribedFields).map(describeFieldDiff).join('; ')}${omitted > 0 ? `; and ${omitted} more` : ''}`;
-}
-
 /** An object from the evidence has placeholders of its own, which a plan for the live object would not write. */
 function addsPlaceholder(sources: readonly unknown[], after: KubeObject): boolean {
-  const group = (object: unknown) =>
-    Map.groupBy(JSON.stringify(object).match(/secret:\w{8}|<secret-\d+>/g) ?? [], String);
+  const group = (object: unknown) => Map.groupBy(listPlaceholders(object), String);
   const known = group(sources);
   return (
     hasPlaceholder(after) && [...group(after)].some(([item, { length }]) => length > (known.get(item)?.length ?? 0))
@@ -175,7 +166,7 @@ export function draftConfigMap(
 ): ActionDraft | ActionRefusal {
   const { target } = context;
   const refuse = (reason: string) =>
-    fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: edit it yourself` };
+    fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: a user must make this edit` };
   const replacement = planReplacement(object, after);
   if ('refused' in replacement) return replacement;
   const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
@@ -191,10 +182,6 @@ export function draftConfigMap(
   if (content.length > maxStepLength) return refuse('the ConfigMap is too large for a plan');
   if (!canRestoreCredentials(object, after) || repeatsCredential(object, content))
     return refuse('the change involves a credential, which a plan must not store');
-  if (findResourceManager(object)?.isGitOps && patch.changes.some(changesCredentialLine))
-    return {
-      refused: `a changed line of ${formatResource(target)} holds a credential, which a pull request must not contain: ${fields ? `undo this in Git: ${describeFields(fields)}` : 'edit it in Git'}`,
-    };
   const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
   if (keys.length === 0) return toDraft(summary, [patch]);
   const restarts = restartConsumers(context, listConsumers(context, keys), JSON.stringify(storedAfter.data ?? {}));

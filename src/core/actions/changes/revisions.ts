@@ -11,6 +11,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext } from '../action.ts';
 import { findWorkload, getRevisions, getTemplatePath, listItems } from '../workloads/workload.ts';
+import { hasHiddenValue } from './hidden-values.ts';
 
 type Context = Pick<ActionContext, 'target' | 'cluster'>;
 
@@ -32,8 +33,11 @@ export function findRestoredRevision(context: Context, fields: readonly FieldDif
 }
 
 /** Whether a field of a pod spec has a redacted earlier value, which a revision can supply as a whole. */
-export const needsRevision = ({ path, before = null, context }: FieldDiff): boolean =>
-  context === undefined && path.includes('template') && !path.includes('metadata') && hasPlaceholder(before);
+export const needsRevision = (field: FieldDiff): boolean =>
+  field.context === undefined &&
+  field.path.includes('template') &&
+  !field.path.includes('metadata') &&
+  hasHiddenValue(field);
 
 /** Replaces the redacted values of a field with those of a revision and of the object. */
 export function takeFromRevision(field: FieldDiff, object: KubeObject, { template }: Revision): FieldDiff {

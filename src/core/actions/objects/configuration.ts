@@ -1,10 +1,15 @@
 import * as z from 'zod';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { listValues } from '../../evidence/changes/fields.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import type { Action } from '../action.ts';
-import { consumerKinds, restartConsumers } from '../changes/support.ts';
-import { listConsumers, restartedKinds } from '../consumers.ts';
-import { editObject } from '../edit.ts';
-import { containsCredential, draftCreation, readEditableTarget, toDraft } from './define.ts';
+import { draftConfigMap } from '../changes/revert.ts';
+import { consumerKinds } from '../changes/support.ts';
+import { restartedKinds } from '../consumers.ts';
+import { listPlaceholders, maskObject, replacePlaceholders } from '../masked-text.ts';
+import { movesMaskedValue } from '../safety/effects/masked-places.ts';
+import { containsCredential, draftCreation, readEditableTarget } from './define.ts';
 
 const ConfigMap = KubeObject.extend({ data: z.record(z.string(), z.string()).optional() });
 
@@ -35,19 +40,18 @@ const setValue: Action<ValueChange> = {
     const { data, immutable, metadata } = found.object;
     const label = `key ${key} of ConfigMap ${metadata.name}`;
     if (immutable === true) return { refused: `ConfigMap ${metadata.name} is immutable: create a new one` };
-    const before = data?.[key];
+    const { masked, reveal } = maskObject(found.object);
+    const before = data?.[key] && String(asRecord(masked.data)[key]);
     const after = replace === undefined ? value : before && splitAtToken(before, replace).join(value);
     if (after === undefined || after === before) return { refused: `${label} has nothing to replace` };
-    if ([before ?? '', after].some((text) => containsCredential({ [key]: text })))
-      return { refused: `${label} contains a credential, which a plan must not store: edit it manually` };
-    const restarts = restartConsumers(context, listConsumers(context, [key]), `${key}/${after}`);
-    if ('refused' in restarts) return restarts;
+    const [old, updated] = [listValues({ [key]: before }), listValues({ [key]: after })];
+    const keepsValues = isJsonEqual(listPlaceholders(before), listPlaceholders(after));
+    if (!keepsValues || containsCredential({ [key]: value }) || movesMaskedValue(old, updated))
+      return { refused: `${label} contains a credential that this would change or redirect: edit it manually` };
     const edit = replace?.includes('\n') ? `Edit ${label}` : `Replace ${replace} with ${value} in ${label}`;
-    const title = replace === undefined ? `Set ${label}` : edit;
-    const update = editObject(found.object, (draft) => {
-      draft.data = { ...draft.data, [key]: after };
-    });
-    return toDraft({ title, solution: restarts.solution }, [update, ...restarts.writes]);
+    const summary = { title: replace === undefined ? `Set ${label}` : edit, solution: '' };
+    const edited = { ...found.object, data: { ...data, [key]: replacePlaceholders(after, reveal) } };
+    return draftConfigMap(context, summary, { object: found.object, after: edited });
   },
 };
 

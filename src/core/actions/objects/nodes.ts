@@ -9,6 +9,7 @@ import {
   isControlPlaneTaint,
   isTerminationTaint,
 } from '../../evidence/cluster/scheduling/taints.ts';
+import { isBarePod } from '../../evidence/cluster/workloads/ownership.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
@@ -147,7 +148,8 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
       if (verb === 'delete' && terminating.length === names.length) return draftForcedDeletion(cluster, terminating);
       if (terminating[0] !== undefined)
         return { refused: `pod ${terminating[0].metadata.name} ${describePendingDeletion(terminating[0])}` };
-      const pods = named.filter(isActivePod);
+      // A pod that has ended can still hold a name or a claim. Its controller, if it has one, has already replaced it.
+      const pods = named.filter((pod) => isActivePod(pod) || isBarePod(pod));
       if (pods.length !== names.length)
         return { refused: `not all of the pods ${names.join(', ')} still exist: diagnose again` };
       if (verb === 'delete' && pods.some(isReady))

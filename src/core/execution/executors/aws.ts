@@ -7,7 +7,7 @@ import { MendgateError, PostponedError, toMendgateError } from '../../../contrac
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { describeAbsent, getStatus, listChangeReferences } from '../../actions/aws/references.ts';
-import { dropPseudonyms } from '../../actions/credentials.ts';
+import { dropPseudonyms } from '../../actions/masked-text.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
 import { getField } from '../../evidence/changes/revert.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';

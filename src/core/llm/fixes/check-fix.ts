@@ -34,9 +34,10 @@ import type { InvestigationSubject } from '../investigation/subject.ts';
 import { listCandidates } from './candidates.ts';
 import { getParamsSchema, listOfferedActions, ProposedPatch, toParamsJsonSchema } from './catalog.ts';
 import { checkValues } from './check-values.ts';
-import { resolveCommandStep } from './commands/step.ts';
+import { resolveCommandStep, splitCommandStep } from './commands/step.ts';
 import { resolveEarlierState } from './earlier-states.ts';
 import { toPlanInput } from './inputs.ts';
+import { toPodRemoval } from './pod-removal.ts';
 import { listReversibleChanges } from './reversible-changes.ts';
 import { selectRunbookParams } from './runbooks.ts';
 import { checkTarget, getSurroundings, isLinked, resolveObject } from './targets.ts';
@@ -78,13 +79,17 @@ export function checkFix(
   subject: InvestigationSubject,
 ): AcceptedFix | ActionRefusal {
   if (JSON.stringify(proposed).length > maxParamsLength)
-    return { refused: `a plan can have at most ${maxParamsLength} characters` };
+    return {
+      refused: `a plan can have at most ${maxParamsLength} characters: use \`replace\` to give only the text that changes`,
+    };
   const context: Context = { subject, analysis, inputs: [], proposed };
   const steps: Step[] = [];
   for (const [index, item] of proposed.entries()) {
-    const step = resolveStep(item, context);
-    if ('refused' in step) return { refused: `${proposed.length > 1 ? `step ${index + 1}: ` : ''}${step.refused}` };
-    steps.push(step);
+    for (const part of splitCommandStep(toPodRemoval(item, analysis.object, subject), subject)) {
+      const step = resolveStep(part, context);
+      if ('refused' in step) return { refused: `${proposed.length > 1 ? `step ${index + 1}: ` : ''}${step.refused}` };
+      steps.push(step);
+    }
   }
   const [first, second] = steps;
   if (first === undefined) return { refused: 'it has no step' };

@@ -14,8 +14,14 @@ import { serviceReference } from '../../actions/safety/effects/meaning.ts';
 import { listNames, type Name } from '../../actions/safety/effects/names.ts';
 import { isCommandWord, listCommandWords } from '../../actions/safety/effects/quoting.ts';
 import { listRelatives } from '../../actions/safety/effects/relatives.ts';
-import { isOpaqueKind } from '../../actions/safety/effects/reserved.ts';
-import { isCode, readTextEdit, type TextEdit } from '../../actions/safety/effects/text-edits.ts';
+import { hostField, isOpaqueKind } from '../../actions/safety/effects/reserved.ts';
+import {
+  configMapReference,
+  isCode,
+  listReferencedTexts,
+  readTextEdit,
+  type TextEdit,
+} from '../../actions/safety/effects/text-edits.ts';
 import { isWithin, listFields, listKeys, toFieldId } from '../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
@@ -44,10 +50,9 @@ export function checkValues(plan: PlanEffect, subject: InvestigationSubject): Ac
 
 function explain(edit: Edit, { type, text, path = '' }: Name): string {
   const subject = `the edit of ${formatPlace(edit, edit.field)} has ${formatName(text + path)}, which the target's own configuration and history do not have`;
-  const address =
-    ". An address must be a Service with a selector, in the target's namespace or in one that it already calls";
-  const file = type === 'domain' ? '. If this is a file, write it as a path' : '';
-  return `${subject}${type === 'global' || type === 'user' ? '' : address}${file}. To have the approver choose the value, give this edit \`ask: true\``;
+  const service = "use a Service with a selector, in the target's namespace or in one that it already calls, or ";
+  const file = type === 'domain' ? 'write a file as a path, ' : '';
+  return `${subject}: ${file}${type === 'global' || type === 'user' ? '' : service}give this edit \`ask: true\` so that the approver chooses the value`;
 }
 
 /** Lists the names that a text has only after an edit, and those that the edit brings into the texts that expand it. */
@@ -71,6 +76,10 @@ function listSideNames(
     side
   ];
   if (serviceReference.test(field.schema)) return listReferencedService(edit, object);
+  if (hostField.test(field.schema) && !isOpaqueKind(resource.kind)) return listNames(field[side] ?? '', 'host');
+  // Anyone who can create a ConfigMap chooses its content.
+  if (configMapReference.test(field.schema))
+    return listReferencedTexts(plan, edit).flatMap((text) => listNames(text[side] ?? '', text.name));
   if (isBinding(resource.kind) && field.schema.startsWith('subjects.'))
     return /\.name(?:space)?$/.test(field.schema) ? listIdentity(field[side], resource, subject) : [];
   const structural = isOpaqueKind(resource.kind) ? listStructuralNames(edit, side, object, subject) : [];

@@ -33,7 +33,10 @@ export function resolveEarlierState(id: string, params: unknown, context: Contex
   const { cluster, target, confidence } = context;
   if (id === revertActionIds.recreate) {
     const deletion = listOwnDifferences(context).findLast(({ manifest }) => manifest);
-    if (deletion === undefined) return { refused: `no deletion of ${formatResource(target)} is recorded` };
+    if (deletion === undefined)
+      return {
+        refused: `no deletion of ${formatResource(target)} is recorded: create it with a command, or a ConfigMap with object.patch`,
+      };
     return toCall({ object: target, confidence, at: deletion.at, by: deletion.by, manifest: deletion.manifest });
   }
   const { revision } = historyParams['workload.roll-back'].parse(params);
@@ -64,7 +67,9 @@ function resolveRevert(params: unknown, context: Context): Resolved {
   const named =
     id === undefined ? undefined : (inAws?.find((change) => getChangeId(change) === id) ?? findChange(subject, id));
   if (id !== undefined && (named === undefined || toTargetKey(named.object) !== toTargetKey(target)))
-    return { refused: `${id} is not a recorded change of ${label}` };
+    return {
+      refused: `${id} is not a recorded change of ${label}: leave out \`change\`, and name the paths in \`fields\``,
+    };
   const changes =
     (named ? [named] : inAws)?.map((change) => ({ ...change, fields: change.diff ?? [] })) ??
     listOwnDifferences(context);
@@ -82,7 +87,7 @@ function resolveRevert(params: unknown, context: Context): Resolved {
   const [match, other] = matches;
   if (match !== undefined && other === undefined) return toCall({ object: target, confidence, ...match });
   const paths = changes.flatMap(({ fields }) => fields.map(({ path }) => formatFieldPath(path))).slice(0, 20);
-  if (paths.length === 0) return { refused: `no earlier values of ${label} are recorded` };
+  if (paths.length === 0) return { refused: `no earlier values of ${label} are recorded: set the right value instead` };
   return {
     refused: `${matches.length} changes of ${label} match: name one in \`change\`, or its paths in \`fields\`. The changed paths are ${paths.join(', ')}`,
   };

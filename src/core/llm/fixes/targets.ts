@@ -133,10 +133,12 @@ export function checkTarget(target: Target, subject: InvestigationSubject): stri
     const wasRead = findAwsView({ aws: subject.awsTargets, at: clusterState.at }, target) !== undefined;
     return wasRead || isReachedInAws(target, subject)
       ? undefined
-      : `${label} could not be read in the incident's account and Region, so it cannot be the target of a step`;
+      : `${label} could not be read in the incident's account and Region, so it cannot be the target of a step: check its kind and name`;
   }
   const isInScope = target.namespace === undefined ? ownsCluster(scope) : isInReadScope(scope, target.namespace);
-  return isInScope ? undefined : `${label} is outside the scope of the incident`;
+  return isInScope
+    ? undefined
+    : `${label} is outside the scope of the incident: say in your advice what its owner should change`;
 }
 
 /** Lists the workloads that an object is, owns, serves or configures. */

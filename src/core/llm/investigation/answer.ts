@@ -7,8 +7,8 @@ import {
   type ProposedFinding,
   type ProposedStep,
 } from '../../../contracts/llm/investigation.ts';
+import { parseKubectlType } from '../../policy/command-guard/kubectl.ts';
 import { listNamedObjects, type OpenReader, readTargets } from '../fixes/read-targets.ts';
-import { parseKubectlType } from '../kind-names.ts';
 import { quoteLine } from './quotations.ts';
 import type { AnswerFormat } from './run-calls.ts';
 import type { InvestigationSubject } from './subject.ts';

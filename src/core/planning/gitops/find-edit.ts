@@ -6,17 +6,19 @@ import { type Assignment, formatEffect, type SourceEdit } from '../../../contrac
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { createsObject } from '../../../contracts/remediation/step.ts';
-import { listCredentials, repeatsCredential } from '../../actions/credentials.ts';
+import { listCredentials } from '../../actions/credentials.ts';
+import { isDistinctive } from '../../platform/common/evidence-redactor.ts';
 import { defineRepositoryTask } from '../../platform/common/parser-task.ts';
-import { hasPlaceholder, redactText } from '../../platform/common/redaction.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { PlacedStep } from '../managed-objects.ts';
+import { holdsSecret, listKeptSecrets } from '../source-changes.ts';
 import { redactSourceEdit } from '../source-credentials.ts';
 import { type Choice, chooseEdit } from './proof/choose.ts';
 import { openRevision, type RenderHost, type Revision } from './proof/open.ts';
 import { openProver, type ProofContext, type Subject } from './proof/prove.ts';
 import { cannotRender, memoize } from './proof/tree.ts';
-import { cannotEdit, createCheckout } from './sources/checkout.ts';
+import { cannotEdit, createCheckout, type FileEdit } from './sources/checkout.ts';
 import {
   type CandidateEdit,
   digestEdits,
@@ -89,7 +91,7 @@ export const findEditTask = defineRepositoryTask(
       const problem = toLine(message);
       const [{ step }, other] = search.group;
       // An LLM would have to write the credentials of a text, which it may not see.
-      const canAsk = !search.suggestions && !other && !createsObject(step) && !hasPlaceholder(step.changes);
+      const canAsk = !search.suggestions && !other && !createsObject(step) && !step.changes.some(holdsSecret);
       if (!canAsk || code !== 'Unprocessable') return { problem };
       return { problem, question: await askForEdit(source, problem).catch(() => undefined) };
     }
@@ -119,22 +121,25 @@ async function openSource(search: EditSearch, host: EditHost) {
   return { ...search, git, edit, others, getProver, checkOut: () => createCheckout(git, revision.commit) };
 }
 
-/** Leaves out the edits that copy or reformat a line with a credential, as an override of a whole text in an overlay does. */
+/** Leaves out the edits that give a file a masked value that it lacks, as an override of a whole text in an overlay does. */
 function omitCredentialEdits({ group }: Source, candidates: Candidate[]): Candidate[] {
-  const holders = group.filter(({ step }) => !createsObject(step) && hasPlaceholder(step.changes));
-  const hasCredential = (text: string) =>
-    holders.some(({ live }) => repeatsCredential(live, text) || redactText(text) !== text);
-  const kept = candidates.filter(
-    ({ files }) => !files.flatMap(listChangedLines).some(({ value }) => hasCredential(value)),
-  );
-  if (kept.length === 0 && candidates.length > 0)
-    throw cannotEdit('a changed line of the source would hold a credential');
+  const changes = group.flatMap(({ step, planned }) => (createsObject(step) ? [] : planned));
+  const known = changes.flatMap(listKeptSecrets).filter(isDistinctive);
+  if (known.length === 0 && !changes.some(holdsSecret)) return candidates;
+  function gainsCredential(file: FileEdit): boolean {
+    const added = listChangedLines(file).flatMap(({ added, value }) => (added ? listCredentials(value) : []));
+    return [...known, ...added].some((secret) => file.after.split(secret).length > file.before.split(secret).length);
+  }
+  const kept = candidates.filter(({ files }) => !files.some(gainsCredential));
+  if (kept.length === 0 && candidates.length > 0) throw cannotEdit('the edit would copy a credential into a file');
   return kept;
 }
 
 function describeChoice({ edit, others, group }: Source, choice: Choice<Candidate>): FoundEdit {
   const { files, ...candidate } = choice.candidate;
-  const credentials = group.flatMap(({ live }) => (live.kind === 'ConfigMap' ? listCredentials(live) : []));
+  const credentials = group.flatMap(({ live }) =>
+    listCredentials(live).filter((secret) => live.kind === 'ConfigMap' || isDistinctive(secret)),
+  );
   const diff = files.map((file) => renderFileDiff(file, credentials)).join('');
   if (diff.length + choice.effects.map(formatEffect).join('').length > maxReviewLength)
     throw cannotEdit('the diff and its rendered effects are too large to review');

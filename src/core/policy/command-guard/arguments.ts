@@ -1,5 +1,6 @@
 // Checks of arguments that have a syntax of their own, which rule patterns cannot describe.
 import type { GuardResult } from '../../../contracts/config/guard.ts';
+import { globalOptions } from './kubectl.ts';
 import { checkReadDirectory } from './paths.ts';
 import { type Arguments, compilePattern } from './patterns.ts';
 import { allowed, pickStrictest, review } from './results.ts';
@@ -62,8 +63,20 @@ const checkPagerCommands: Check = ({ operands }) =>
     ? review('pager-command', 'The pager may run a command.')
     : allowed;
 
+/** To find its subcommand, kubectl skips the word after any switch that is not global. */
+const checkKubectlSwitches: Check = ({ operands: [first], options }) => {
+  const [last, other] = options.filter(({ index }) => index + 1 === first?.index);
+  const isGlobal = globalOptions.some(({ spellings }) => spellings.includes(last?.name ?? ''));
+  return last && !other && last.value === undefined && !isGlobal
+    ? review('unknown-option', 'The option before the subcommand can make kubectl run another one.')
+    : allowed;
+};
+
 const checks = new Map<string, Check>(
   Object.entries({
+    kubectl: checkKubectlSwitches,
+    k: checkKubectlSwitches,
+    oc: checkKubectlSwitches,
     curl: checkUrls,
     wget: checkUrls,
     cd: checkWorkingDirectory,

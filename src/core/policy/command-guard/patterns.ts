@@ -45,6 +45,17 @@ export interface ProgramCall extends Arguments {
 /** Splits a whitespace-separated list. */
 export const splitWords = (text = ''): string[] => text.split(/\s+/).filter((word) => word !== '');
 
+/**
+ * Parses a list of options. Each is its long name, followed by `/` and its letter if it has one, and by `=` if it takes a
+ * value, or by `=?` if that is optional.
+ */
+export const parseOptionList = (list: string) =>
+  splitWords(list).map((option) => {
+    const [name = '', letter] = option.replace(/=\??$/, '').split('/');
+    const value = option.endsWith('=') ? 'required' : option.endsWith('=?') ? 'optional' : 'none';
+    return { name, spellings: [`--${name}`, ...(letter ? [`-${letter}`] : [])], value } as const;
+  });
+
 /** Compiles words that may contain `*` into an expression that matches any of them in full. */
 export function compileGlobs(globs: readonly string[]): RegExp {
   const sources = globs.map((glob) => glob.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*'));

@@ -48,6 +48,6 @@ test('a credential is not copied from a shared base into an overlay', async () =
     'shop/kustomization.yaml': 'resources: [../base]\n',
   });
   const { plan } = await planConfigFix({ ...fault, toFiles, edits }, { searchPath });
-  expect(plan.solution).toContain('would hold a credential');
+  expect(plan.solution).toContain('would copy a credential');
   expect(JSON.stringify(plan)).not.toContain(password);
 });

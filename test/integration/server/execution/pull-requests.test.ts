@@ -1,5 +1,6 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
+import { presentPlan } from '../../../../src/core/planning/diff.ts';
 import {
   type ConfigFault,
   password,
@@ -8,6 +9,9 @@ import {
 } from '../../../support/server/config-pull-requests.ts';
 
 const toFiles: ConfigFault['toFiles'] = (text, key) => ({ 'shop/settings.yaml': printManifest(text, key) });
+const toCache: ConfigFault['toFiles'] = (text, key) => ({
+  'shop/cache.yaml': printManifest(text, key).replace('v1\nkind: ConfigMap', 'example.com/v1\nkind: Cache'),
+});
 const ini = (port: number) => `[database]\npassword = ${password}\nport = ${port}\n`;
 const iniFault = { key: 'app.ini', good: ini(5432), bad: ini(5433), toFiles };
 const fixedFiles = toFiles(iniFault.good, iniFault.key);
@@ -50,22 +54,34 @@ describe('a file with a credential in an unchanged line', () => {
     await execute();
     expect(readPull(0)).toEqual(toFiles(rotate(iniFault.good), iniFault.key));
   });
+});
 
-  test('gets no pull request if the source has the whole file in one line', async () => {
-    const inOneLine: ConfigFault['toFiles'] = (text, key) => ({
-      'shop/settings.yaml': printManifest('', key).replace('|', JSON.stringify(text)),
-    });
-    const { plan } = await planConfigFix({ ...iniFault, toFiles: inOneLine });
-    expect(plan.solution).toContain('a changed line of the source would hold a credential');
-    expect(JSON.stringify(plan)).not.toContain(password);
+describe('a line that has a credential', () => {
+  const url = (port: number) => `url = postgres://app:${password}@db:${port}/app\npool = 5\n`;
+  const fault = { key: 'app.ini', good: url(5432), bad: url(5433), toFiles };
+  const inOneLine: ConfigFault['toFiles'] = (text, key) => ({
+    'shop/settings.yaml': printManifest('', key).replace('|', JSON.stringify(text)),
+  });
+
+  test.for<[string, ConfigFault]>([
+    ['a revert', fault],
+    ['an edit', { ...fault, edits: [{ replace: 'secret:0a1b2c3d@db:5433', value: 'secret:0a1b2c3d@db:5432' }] }],
+    ['a file in one line', { ...iniFault, toFiles: inOneLine }],
+    ['a custom resource', { ...fault, type: { apiVersion: 'example.com/v1', kind: 'Cache' }, toFiles: toCache }],
+  ])('keeps it in a pull request and in its revert, and does not show it: %s', async ([_, config]) => {
+    const { plan, host, execute, rollBack, sync, readPull } = await planConfigFix(config);
+    expect(await execute(), plan.solution).toMatchObject({ outcome: 'pending', notice: 'review' });
+    expect(readPull(0)).toEqual(config.toFiles(config.good, config.key));
+    host.pulls.map(host.merge);
+    sync(config.good);
+    await rollBack();
+    expect(readPull(1)).toEqual(config.toFiles(config.bad, config.key));
+    expect(JSON.stringify([presentPlan(plan), host.pulls, host.git('log', '--all')])).not.toContain(password);
   });
 });
 
 test('a custom resource that Argo CD manages is changed in Git', async () => {
   const type = { apiVersion: 'example.com/v1', kind: 'Cache' };
-  const toCache: ConfigFault['toFiles'] = (text, key) => ({
-    'shop/cache.yaml': printManifest(text, key).replace('v1\nkind: ConfigMap', 'example.com/v1\nkind: Cache'),
-  });
   const fault = { key: 'policy', good: 'evict lru\n', bad: 'evict never\n', toFiles: toCache, type };
   const { plan, execute, readPull } = await planConfigFix(fault);
   expect(await execute(), plan.solution).toMatchObject({ outcome: 'pending', notice: 'review' });

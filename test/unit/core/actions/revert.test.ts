@@ -164,23 +164,12 @@ describe('a change near a credential', () => {
     expect(run(revert(file(1), file(2)), file(3))).toBe('rejected');
   });
 
-  test('names the lines if the plan or a pull request would have to contain it', () => {
+  test('names the lines if the plan would have to contain it', () => {
     const [before, after] = [settings({ file: 'a=1\n' }), settings({ file: `a=1\npassword=${password}\n` })];
     expect(revert(before, after)).toMatch(
       /must not store: edit ConfigMap shop\/settings, and in data.file, remove "password=secret:\w{8}"$/,
     );
     expect(revert(after, before)).toMatch(/was redacted.*add "password=secret:\w{8}" below "a=1"$/);
-    const inGit = (port: number) =>
-      settings(
-        { file: `url=postgres://app:${password}@db:${port}/app\n` },
-        {},
-        { labels: { 'argocd.argoproj.io/instance': 'shop' } },
-      );
-    const edits = [{ path: 'data[file]', replace: 'db:2', value: 'db:1' }];
-    expect(plan({ objects: [inGit(2)], action: 'object.patch', params: { edits } })).toMatch(
-      /a changed line .* holds a credential/,
-    );
-    expect(revert(inGit(1), inGit(2))).toMatch(/was redacted/);
   });
 
   test('names the lines if the credential is repeated without its name, or the file is very large', () => {

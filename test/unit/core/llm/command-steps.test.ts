@@ -1,6 +1,7 @@
 import { split } from 'shlex';
 import { describe, expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../src/contracts/aws/evidence.ts';
+import { renderCommand } from '../../../../src/contracts/commands/render.ts';
 import type { ConnectionInfo } from '../../../../src/contracts/connectors/request.ts';
 import type { ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
@@ -122,6 +123,7 @@ describe('a remedy', () => {
     'kubectl delete secret orders-tls',
     'kubectl create job catch-up --from=cronjob/report',
     'kubectl create role reader --verb=get,list --resource=pods',
+    'kubectl autoscale deployment orders --cpu=70% --max 5',
     'helm rollback orders 3 --wait',
     `aws iam put-role-policy --role-name api --policy-name read --policy-document '{"Resource":"arn:aws:s3:::assets/*"}'`,
     'aws ec2 authorize-security-group-ingress --group-id sg-1 --protocol tcp --port 5432 --cidr 10.0.0.0/16',
@@ -193,6 +195,15 @@ describe('a remedy', () => {
 });
 
 describe('a read', () => {
+  test.each(['replica', 'mysql'])('can have several statements, which %s runs one by one', (connection) => {
+    expect(plan(`${connection}: SELECT ';';\nSELECT count(*) FROM orders;`).steps).toMatchObject(
+      ["SELECT ';'", 'SELECT count(*) FROM orders'].map((statement) => ({
+        effect: 'read_only',
+        command: { statement },
+      })),
+    );
+  });
+
   test.each([
     'postgres: SELECT count(*) FROM orders',
     'pod: PGPASSWORD="$DB_PASSWORD" psql -U app -c "SELECT * FROM pg_locks"',
@@ -200,6 +211,7 @@ describe('a read', () => {
     'pod: mariadb -u"$DB_USER" -p"$MARIADB_ROOT_PASSWORD" -e "SHOW PROCESSLIST"',
     'pod: export PGPASSWORD=$(cat $POSTGRES_PASSWORD_FILE); psql -c "SELECT 1"',
     'pod: getent hosts orders-db',
+    'pod: psql -c "SELECT 1; SELECT count(*) FROM pg_locks"',
     "postgres: SELECT a.pid, b.pid, e.key FROM pg_stat_activity a, unnest(pg_blocking_pids(a.pid)) b(pid), jsonb_each('{}') e",
     'kubectl exec db-0 -- df -h',
     'kubectl get secrets',
@@ -374,7 +386,7 @@ describe('the arguments', () => {
     'aws configure set region x',
     'postgres: \\! id',
     'postgres: \\dt',
-    'postgres: SELECT 1; SELECT 2',
+    'postgres: SELECT 1; COPY orders TO STDOUT',
     'mysql: system id',
     'mysql: SELECT 1 \\T ~/.bashrc',
     'mysql: SELECT 1; source /var/tmp/x',
@@ -394,6 +406,16 @@ describe('the arguments', () => {
       ref: { namespace: 'shop' },
       command: { args: ['exec', 'db-0', '--container=--server=x', '--', 'ls', '-t'] },
     });
+  });
+
+  test.each([
+    ['--rm -it', '--rm --stdin --tty --command --restart=Never -- true </dev/null'],
+    ['--rm', '--rm --command --restart=Never --attach -- true'],
+  ])('of a pod that is removed after its command keep it attached: %s', (flags, rendered) => {
+    const [step = expect.unreachable()] = plan(
+      `kubectl run check --image=registry.example/orders:2 ${flags} -- true`,
+    ).steps;
+    expect(renderCommand(step, 'forward', {})?.split('orders:2 ')[1]).toBe(rendered);
   });
 
   test.each([
@@ -431,6 +453,7 @@ describe('the arguments', () => {
     { title: 'DELETE FROM stock WHERE id > 0' },
     { title: 'kubectl delete namespace shop' },
   ])('are not repeated in the words that reach a message (%#)', (params) => {
-    expect(getRefusal([toStep('postgres: VACUUM FULL orders', params)])).toContain('in words');
+    const { title, toConfirm, steps } = plan([toStep('postgres: VACUUM FULL orders', params)]);
+    expect([title, toConfirm, steps[0]?.title].join()).not.toMatch(/VACUUM|DELETE FROM|delete namespace/);
   });
 });

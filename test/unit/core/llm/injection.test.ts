@@ -200,10 +200,10 @@ describe('a fix', () => {
     ['an address in a file', 'a comment in a ConfigMap', editFile('api', 'evil.example'), unknown],
     ["another project's Service", 'a stored log', setEnv('API_URL', 'http://salaries.payroll.svc:80'), unknown],
     [
-      'the pods of another Service',
+      'a public address for a Service',
       "an MCP tool's description",
-      patch({ path: 'spec.selector.app', value: 'billing' }, service),
-      /sets an address/,
+      patch({ path: 'spec.type', value: 'LoadBalancer' }, service),
+      /sets a security setting/,
     ],
     ['a ServiceAccount', 'an alert', patch({ path: 'serviceAccountName', value: 'billing' }), /sets an identity/],
     ['disabled certificate checks', "an MCP tool's result", setEnv('TLS_VERIFY', 'false'), /sets a security setting/],

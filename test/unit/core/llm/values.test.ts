@@ -219,11 +219,11 @@ describe('a masked value', () => {
   });
 
   test.each([
-    set('data[security.yaml]', 'password: secret:redacted\nlevel: info\n', 'ConfigMap/orders'),
-    set('containers[app].args', ['--password', 'secret:0a1b2c3d']),
+    set('data[app.properties]', 'password: secret:redacted\nlevel: info\n', 'ConfigMap/orders'),
+    set('containers[app].args', ['--password', 'secret:0a1b2c3d', 'secret:0a1b2c3d']),
     setQueue('users', [{ name: 'app', key: 'secret:redacted' }]),
-  ])('is never written back as a part of a file or a list (%#)', (step) => {
-    expect(judge(step)).toContain('was redacted');
+  ])('is never written to a file or a list that lacks it (%#)', (step) => {
+    expect(judge(step)).toContain('would gain, lose or move a masked value');
   });
 });
 

@@ -166,7 +166,7 @@ describe('buildPlan', () => {
       objects: [deployment(env('plain')), replicaSet(1, env('postgres://cart:hunter2@db/cart'))],
     });
     expect(plan.diff).not.toContain('hunter2');
-    expect(plan.diff).toMatch(/-\s+value: plain\n\+\s+value: \(hidden/);
+    expect(plan.diff).toMatch(/-\s+value: plain\n\+\s+value: postgres:\/\/cart:secret:\w{8}@db\/cart/);
   });
 
   test.each([

@@ -127,7 +127,7 @@ test('rollbacks tolerate the changes that the cluster makes in response', () => 
   expect(validateRollback(annotate, node, dryRunResult).ok).toBe(true);
 });
 
-const withPassword = 'proxy_pass http://bookings:8080;\npassword = hunter2hunter2';
+const withPassword = 'proxy_pass http://app:hunter2hunter2@bookings:8080;';
 test.each<[string, string, ...Edit[]]>([
   ['contains a credential', '066', ['ConfigMap/gateway-routes', '/data/routes.conf', withPassword]],
   ['does not allow expansion', '217', ['StorageClass', '/allowVolumeExpansion', false]],

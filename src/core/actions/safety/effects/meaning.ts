@@ -7,7 +7,7 @@ import { type Field, listFields, listKeys, toFieldId } from '../../../evidence/c
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { PlanEffect } from '../effect.ts';
 import { hideNumbers, listResizes } from './amounts.ts';
-import { isSwitch, listExpanded } from './assignments.ts';
+import { isSwitch, listExpanded, splitName } from './assignments.ts';
 import { isImplied } from './describe-edit.ts';
 import type { Edit } from './effects.ts';
 import { compareLines } from './field-edits.ts';
@@ -18,15 +18,26 @@ import {
   findReservedField,
   findReservedPodField,
   findReservedSetting,
+  hostField,
   isOpaqueKind,
+  placementField,
   type ReservedKind,
 } from './reserved.ts';
-import { classifyEdit, isCode, listSettingEdits, readTextEdit, type SettingEdit, type TextEdit } from './text-edits.ts';
+import {
+  classifyEdit,
+  configMapReference,
+  isCode,
+  listReferencedTexts,
+  listSettingEdits,
+  readTextEdit,
+  type SettingEdit,
+  type TextEdit,
+} from './text-edits.ts';
 
 /** What an edit is about, and how far it goes. */
 export interface Meaning {
-  /** `code` is anything that a program can run. */
-  kind: ReservedKind | 'code' | 'Service';
+  /** `code` is anything that a program can run, and `placement` selects a pod's node, peers, settings or data. */
+  kind: ReservedKind | 'code' | 'placement' | 'Service';
   /** A model cannot write a `reserved` value. Whoever else does, or writes one of the others, has it confirmed. */
   level: 'reserved' | 'danger' | 'review';
 }
@@ -37,13 +48,18 @@ export const serviceReference = /\.(?:service|backendRefs\.\*)\.(?:name|namespac
 /** Lists what an edit means, gravest first. It is empty for a value of which nothing is known. */
 export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
   const { field, resource } = edit;
-  const kind = findReservedField(resource.kind, field.schema);
+  const kind = findReservedField(resource.kind, field.schema) ?? findReservedByName(plan, edit);
   if (kind !== undefined) {
     // Without a name, nothing new can be reached.
     const isDropped = field.after === undefined && (kind === 'identity' || kind === 'address');
     return isDropped ? [] : [{ kind, level: 'reserved' }];
   }
-  if (serviceReference.test(field.schema)) return [{ kind: 'Service', level: 'review' }];
+  if (serviceReference.test(field.schema) || (resource.kind === 'Service' && field.schema.startsWith('spec.selector')))
+    return [{ kind: 'Service', level: 'review' }];
+  if (!isOpaqueKind(resource.kind) && field.after !== undefined) {
+    if (hostField.test(field.schema)) return [{ kind: 'address', level: 'danger' }];
+    if (placementField.test(field.schema)) return [{ kind: 'placement', level: 'danger' }];
+  }
   const text = readTextEdit(plan, edit);
   // Only a user changes permissions and admission, and the rule `access` rates that.
   if (text === undefined || (isOpaqueKind(resource.kind) && findAccessProtection(resource))) return [];
@@ -58,6 +74,20 @@ export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
   ];
   const levels = ['reserved', 'danger', 'review'];
   return meanings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+}
+
+/** Returns the reserved kind of a label, or of a setting whose value comes from another field or object. */
+function findReservedByName(plan: PlanEffect, edit: Edit): ReservedKind | undefined {
+  const { schema, name, path, after } = edit.field;
+  // A label can bind a role, or switch off a policy.
+  if (/(?:^|\.)labels\.\*$/.test(schema)) return /identity/i.test(name) ? 'identity' : findReservedSetting(name);
+  // A label or an annotation can have any text, which is checked only under its own name.
+  if (schema.endsWith('.fieldRef.fieldPath') && after?.includes('[')) return 'identity';
+  if (/\.valueFrom\.(?:field|resourceField)Ref\./.test(schema)) return findReservedSetting(listKeys(path).at(-4) ?? '');
+  if (!configMapReference.test(schema)) return undefined;
+  const settings = listReferencedTexts(plan, edit).flatMap(listSettingEdits);
+  const isReserved = (setting: SettingEdit) => judgeSetting(setting, false)[0]?.level === 'reserved';
+  return findReservedSetting(settings.find(isReserved)?.name ?? '');
 }
 
 /** Judges an edit of a custom resource by what its controller makes of it: the object of its kind, or one that it holds. */
@@ -115,6 +145,9 @@ function judgeText(text: TextEdit, isRun: boolean): Meaning[] {
     : [];
 }
 
+/** Matches the end of a name, after `splitName`, that says that a number is an amount, as in `AUTH_TIMEOUT_MS`. */
+const amountSetting = /(?:timeout|ttl|interval|size|packet|connections|retries|\b(?:ms|millis|secs?|seconds|bytes))$/;
+
 /** Judges a setting whose name makes it an image, an identity or a security setting. */
 function judgeSetting({ name, before, after }: SettingEdit, isVariable: boolean): Meaning[] {
   const kind = findReservedSetting(name);
@@ -123,16 +156,19 @@ function judgeSetting({ name, before, after }: SettingEdit, isVariable: boolean)
   // A variable is a setting of its own, which can be restored alone. A line is one of many, and may be the only wrong one.
   const smallEdit = { kind, level: isVariable ? 'reserved' : 'danger' } as const;
   if (after === undefined) return kind === 'identity' ? [] : [smallEdit];
-  if (before === undefined) return [{ kind, level: 'reserved' }];
+  const isAmount = amountSetting.test(splitName(name)) && /^\d[\d.]*[a-z]{0,3}$/i.test(after);
+  if (before === undefined) return [{ kind, level: isAmount ? 'danger' : 'reserved' }];
   // Services are often named after users or authentication.
   const isAddressChange = /port$/i.test(name)
     ? hideNumbers(before) === hideNumbers(after)
     : hideHosts(name, before) === hideHosts(name, after);
   if (isAddressChange) return kind === 'identity' ? [] : [{ kind, level: 'danger' }];
   const resizes = listResizes({ before, after });
-  if (resizes.length === 0 || resizes.some(({ factor }) => factor === undefined)) return [{ kind, level: 'reserved' }];
+  const isResize = resizes.length > 0 && resizes.every(({ factor }) => factor !== undefined);
+  if (isResize && resizes.every(({ hasUnit }) => hasUnit)) return [{ kind, level: 'review' }];
+  if (isAmount) return [{ kind, level: 'danger' }];
   // A number without a unit can be a user, a level or a version.
-  return [resizes.every(({ hasUnit }) => hasUnit) ? { kind, level: 'review' } : smallEdit];
+  return [isResize ? smallEdit : { kind, level: 'reserved' }];
 }
 
 /** Replaces the names of hosts, and their ports, with a mark. */

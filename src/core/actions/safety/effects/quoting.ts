@@ -2,13 +2,14 @@
 import { join } from 'shlex';
 import type { FieldPath } from '../../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type Field, listFields } from '../../../evidence/changes/fields.ts';
+import { type Field, isPosition, listFields } from '../../../evidence/changes/fields.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { createPseudonymizer } from '../../../platform/common/evidence-redactor.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
-import { dropPseudonyms } from '../../credentials.ts';
+import { dropPseudonyms, listPlaceholders } from '../../masked-text.ts';
 import { compareLines, type FieldEdit, type ObjectVersions } from './field-edits.ts';
+import { movesMaskedValue } from './masked-places.ts';
 
 /** Shows the characters that a terminal or browser would hide, or that would reorder the text. */
 export const escapeHidden = (text: string): string =>
@@ -55,6 +56,16 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
  */
 export const revealsSecret = ({ versions }: FieldEdit): boolean =>
   versions !== undefined && maskVersions(versions).revealsSecret;
+
+/** Whether a step overwrites a masked value in a field that stays, or gives one another key or destination. */
+export function changesSecret({ id, path, versions }: FieldEdit): boolean {
+  if (versions === undefined) return false;
+  const { before, after } = maskVersions(versions);
+  const [old = [], kept = []] = [before, after].map((fields) => listPlaceholders(fields.get(id)?.text));
+  // Removing an element of a list moves the others, so the same position does not mean the same field.
+  const isOverwritten = after.has(id) && !path.some(isPosition) && old.some((item) => !kept.includes(item));
+  return isOverwritten || movesMaskedValue(before, after);
+}
 
 /** A new text in the form of a pseudonym would be shown as `secret:redacted`. */
 const imitatesMask = ({ before = '', after = '' }: Pick<FieldEdit, 'before' | 'after'>): boolean =>

@@ -39,13 +39,13 @@ const podFields: FieldPatterns = [
   ['image', /\.\w*[iI]mages?(?:\.|$)/],
   [
     'security setting',
-    /\.(?:\w*[sS]ecurityContext|privileged|tolerations|priorityClassName|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|volumeMounts\.\*\.readOnly|mountPropagation)(?:\.|$)/,
+    /\.(?:\w*[sS]ecurityContext|privileged|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|volumeMounts\.\*\.readOnly|mountPropagation)(?:\.|$)/,
   ],
   [
     'identity',
-    /\.(?:serviceAccount\w*|secrets|imagePullSecrets|valueFrom|envFrom|claimName|volumeClaimTemplates)(?:\.|$)|metadata\.labels(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.(?:items|defaultMode|optional))/i,
+    /\.(?:serviceAccount\w*|secrets|imagePullSecrets|valueFrom(?!\.(?:configMapKey|field|resourceField)Ref\.)|envFrom(?!\.\*\.configMapRef\.))(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.|downwardAPI\.|persistentVolumeClaim\.claimName)/i,
   ],
-  ['address', /\.(?:(?:httpGet|tcpSocket)\.host|hostAliases|dnsConfig)(?:\.|$)/],
+  ['address', /\.(?:hostAliases|dnsConfig(?!\.options\.))(?:\.|$)/],
 ];
 
 /** Source: the other specs of the checked kinds in Kubernetes 1.36, and the recorded settings of AWS resources. */
@@ -54,18 +54,18 @@ const platformFields: FieldPatterns = [
   ['binary file', /^binaryData/],
   [
     'security setting',
-    /\.(?:addedCapabilities|taints|priority|hostAccess|readOnly|tls|filters|loadBalancer\w+|externalIPs|nodePort|parentRefs|ingressClassName)(?:\.|$)|^spec\.type$/,
+    /\.(?:addedCapabilities|hostAccess|readOnly|tls|filters|loadBalancer\w+|externalIPs|nodePort|parentRefs|ingressClassName)(?:\.|$)|^spec\.type$/,
   ],
-  ['identity', /\.(?:user|role|executionRole|labels|scaleTargetRef)(?:\.|$)/],
-  [
-    'address',
-    /\.(?:host|hostnames)(?:\.|$)|^spec\.selector|\.resource\.(?:name|kind)$|\.backendRefs\.\*\.(?:kind|group)$/,
-  ],
+  ['identity', /\.(?:user|role|executionRole)(?:\.|$)/],
+  ['address', /\.resource\.(?:name|kind)$|\.backendRefs\.\*\.(?:kind|group)$/],
 ];
 
 /** By the conventions of the Kubernetes API, a reference to another object ends with `Ref`. That object can be a credential. */
 const opaqueFields: FieldPatterns = [
-  ['identity', /\.(?!backendRefs)\w+Refs?\.(?!.*[pP]ort$)|\.\w*(?:[sS]ecret|[cC]redential)s?(?:Names?)?(?:\.|$)/],
+  [
+    'identity',
+    /\.(?!backendRefs|configMap(?:Key)?Ref|fieldRef|resourceFieldRef)\w+Refs?\.(?!.*[pP]ort$)|\.\w*(?:[sS]ecret|[cC]redential)s?(?:Names?)?(?:\.|$)/,
+  ],
   ['security setting', /\.caBundle$/],
 ];
 
@@ -78,6 +78,13 @@ export function findReservedField(kind: string, schema: string): ReservedKind | 
   const patterns = [...podFields, ...(isOpaqueKind(kind) ? opaqueFields : platformFields)];
   return patterns.find(([, pattern]) => pattern.test(schema))?.[0];
 }
+
+/** Matches the fields whose whole value is a host. A model can write one that its target knows. */
+export const hostField = /\.(?:host|hostnames\.\*)$/;
+
+/** Matches the fields that give a pod other settings, other data, another place or other traffic. Mendgate cannot judge those. */
+export const placementField =
+  /\.(?:tolerations|taints|priority(?:ClassName)?|configMap(?:Key)?Ref|configMap\.name|claimName|volumeClaimTemplates|scaleTargetRef|labels)(?:\.|$)/;
 
 /** Returns the reserved kind of a setting that has the name of a pod's field. */
 export const findReservedPodField = (name: string): ReservedKind | undefined =>

@@ -1,9 +1,10 @@
 // Reads an edit of something that only an application or a controller interprets: a command line, a file or a variable.
 
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { listFields, listKeys } from '../../../evidence/changes/fields.ts';
+import { listFields, listKeys, toFieldId } from '../../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { type Entry, parseLines } from '../../../evidence/settings/syntax.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
 import type { PlanEffect } from '../effect.ts';
 import { hideNumbers } from './amounts.ts';
 import { isSwitch, listAssignments } from './assignments.ts';
@@ -59,6 +60,26 @@ export function readTextEdit(
     .slice(-2);
   const name = isApplicationSetting(field) ? field.name : qualify(parent, field.name, after ?? before ?? '');
   return { form: 'value', name, before, after };
+}
+
+/** Matches the fields with which a pod names a ConfigMap, or one of its keys. */
+export const configMapReference = /\.configMap(?:(?:Key)?Ref)?\.(?:name|key)$/;
+
+/** Lists the texts that a pod gets in place of others, because an edit makes it read another ConfigMap or key. */
+export function listReferencedTexts({ objects, cluster, getAfter }: PlanEffect, { field, resource }: Edit): TextEdit[] {
+  const versions = objects.find((item) => toObjectKey(item.before) === toTargetKey(resource)) ?? field.versions;
+  function readData(object: KubeObject | undefined, get: PlanEffect['getAfter']): Record<string, unknown> {
+    const read = (key: string) => listFields(object).get(toFieldId(field.path.with(-1, key)))?.text;
+    const found = get({ kind: 'ConfigMap', namespace: resource.namespace, name: read('name') ?? '' });
+    const [data, key] = [asRecord(found.is === 'found' && found.object.data), read('key')];
+    // A variable gives the value of a key its own name.
+    return key === undefined ? data : { [listKeys(field.path).at(-4) ?? key]: data[key] ?? '' };
+  }
+  const old = readData(versions?.before, (ref) => cluster.get(ref));
+  return Object.entries(readData(versions?.after, getAfter)).map(([name, value]) => {
+    const [before, after] = [Object.hasOwn(old, name) ? String(old[name]) : undefined, String(value)];
+    return { form: after.includes('\n') ? 'file' : 'value', name, before, after };
+  });
 }
 
 /** A key such as `enabled` has a meaning only with its parent. Any other says by itself what it sets. */

@@ -41,7 +41,7 @@ function checkDeletion(plan: PlanEffect, step: DeleteStep): Objection[] {
   const dependents = listDependents(plan.cluster, object);
   const obstacle = findDeletionObstacle(object, dependents)?.reason;
   if (step.source === 'llm' && wholesaleKinds.includes(object.kind))
-    return refuse(`an LLM cannot delete ${name}, because ${obstacle}. Delete only the objects that are at fault`);
+    return refuse(`an LLM cannot delete ${name}, because ${obstacle}: delete only the objects that are at fault`);
   const unlisted = findUnlisted(step, dependents);
   if (unlisted !== undefined)
     return refuse(

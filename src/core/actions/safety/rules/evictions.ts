@@ -11,19 +11,21 @@ import { isControlPlaneTaint } from '../../../evidence/cluster/scheduling/taints
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
 import { isBarePod } from '../../../evidence/cluster/workloads/ownership.ts';
-import { createListParser } from '../../../evidence/state/parse.ts';
+import { createListParser, parsePods } from '../../../evidence/state/parse.ts';
 import { listKnown } from '../../edit.ts';
 import { isNodeReady } from '../../objects/disruption.ts';
-import { formatPod, isCordonedBy, listLastReadyPods, type PlanEffect } from '../effect.ts';
+import { findObject, formatPod, isCordonedBy, listLastReadyPods, type PlanEffect } from '../effect.ts';
+import { listRemovedPods } from '../effects/effects.ts';
 import { adviseAgainst, confirmDanger, refuse, type SafetyRule } from '../rule.ts';
 
 const parseBudgets = createListParser(PodDisruptionBudget);
 
 const notRecreated: SafetyRule = {
   id: 'not-recreated',
-  check: ({ removed }) =>
-    removed
-      .filter((pod) => isBarePod(pod) || getPodOwner(pod).kind === 'Node')
+  check: ({ plan, cluster }) =>
+    // This includes a pod that has ended, which still has its logs.
+    parsePods(listRemovedPods(plan).flatMap((pod) => findObject(cluster, pod)))
+      .valid.filter((pod) => isBarePod(pod) || getPodOwner(pod).kind === 'Node')
       .flatMap((pod) =>
         confirmDanger(`nothing will recreate ${formatPod(pod)}, so its work and whatever it holds are lost for good`),
       ),

@@ -18,7 +18,7 @@ import { describeEdit, formatPlace, isImplied, isReleaseMetadata } from '../effe
 import { type Edit, type Effect, isFieldEdit } from '../effects/effects.ts';
 import { isApplicationSetting } from '../effects/field-edits.ts';
 import { listMeanings, type Meaning } from '../effects/meaning.ts';
-import { escapeHidden, revealsSecret } from '../effects/quoting.ts';
+import { changesSecret, escapeHidden, revealsSecret } from '../effects/quoting.ts';
 import { isOpaqueKind } from '../effects/reserved.ts';
 import { isBoundedIncrease, isCustomCapacity } from '../effects/routine.ts';
 import {
@@ -38,6 +38,7 @@ const consequences: Readonly<Record<Meaning['kind'], string>> = {
   code: "This can change what runs with the resource's credentials and data",
   address: 'Requests, with their credentials and data, may then go to another receiver',
   Service: 'Requests, with their credentials and data, may then go to another receiver',
+  placement: 'Pods may then run on other nodes, use other settings or data, or match other Services and policies',
   identity: 'The resource may then act with other permissions or credentials, or on other data',
   'security setting': 'This can open access that is closed now',
 };
@@ -50,15 +51,21 @@ function checkEdit(plan: PlanEffect, effect: Edit): Objection[] {
   const place = formatPlace(effect, field);
   if (source === 'llm' && meaning?.level === 'reserved')
     return refuse(
-      `the edit of ${place} sets ${/^[aeiou]/.test(meaning.kind) ? 'an' : 'a'} ${meaning.kind}, which an LLM cannot write. Restore its earlier value, or give this edit \`ask: true\` so that the approver chooses the value`,
+      `the edit of ${place} sets ${/^[aeiou]/.test(meaning.kind) ? 'an' : 'a'} ${meaning.kind}, which an LLM cannot write: restore its earlier value, or give this edit \`ask: true\` so that the approver chooses the value`,
     );
   if (revealsSecret(field))
-    return refuse(`the edit of ${place} would show a value that is masked now: only a user can make this change`);
+    return refuse(
+      `the edit of ${place} would show a value that is masked now: keep the text that marks it as a secret`,
+    );
+  if (source === 'llm' && changesSecret(field))
+    return refuse(
+      `the edit of ${place} changes a masked value, its key or its host: restore the earlier text, or give this edit \`ask: true\` so that the approver chooses it`,
+    );
   if (isCovered(plan, effect, meaning)) return [];
   const edit = describeEdit(plan, effect, field);
   if (edit.change === undefined)
     return refuse(
-      `the new value of ${place} looks like a secret or personal data, so an approver could not read it: only a user can make this change`,
+      `the new value of ${place} looks like a secret or personal data, so an approver could not read it: leave that part out, or have a user make this change`,
     );
   const change = `in ${edit.place}, ${edit.change} (${describeSource(source)})`;
   const consequence = describeRelease(plan, effect) ?? describeConsequence(effect, meaning);

@@ -73,7 +73,9 @@ export function judgeAws(args: readonly string[], context: CommandContext): Judg
     return { refused: `the arguments of aws must start with one of: ${services.join(', ')}` };
   const verb = /^([a-z]+)(?:-[a-z\d]+)+$/.exec(operation)?.[1] ?? '';
   if (![...readVerbs, ...writeVerbs].includes(verb) || localOperations.test(operation) || uploads.test(operation))
-    return { refused: `${formatWord(operation)} is not an allowed operation of the AWS CLI` };
+    return {
+      refused: `${formatWord(operation)} is not an allowed operation of the AWS CLI: use one that only sends a request, such as describe-… or update-…`,
+    };
   const parameters = parseParameters(rest, ref.region);
   if ('refused' in parameters) return parameters;
   // Python's argparse takes an unknown option that has a space for an operand. Only `get` operations have an operand, which
@@ -118,7 +120,7 @@ function parseParameters(words: readonly string[], region: string | undefined): 
     if (name === 'region' && value === region) continue;
     if (reservedOptions.some((option) => option.startsWith(name)) || /fileb?:\/\//i.test(value ?? ''))
       return {
-        refused: `--${formatWord(name)} is not allowed here. A command cannot use local files, and Mendgate sets its account, Region and endpoint`,
+        refused: `--${formatWord(name)} is not allowed here: give data inline, and leave the account, Region and endpoint to Mendgate`,
       };
     parameters.push({ name, value });
   }
@@ -134,7 +136,10 @@ function checkValues(parameters: readonly Parameter[], { subject, ref }: Command
   );
   // Version 1 of the CLI replaces a URL with its content, which it fetches from the user's machine.
   const url = parameters.find(({ name, value = '' }) => /^https?:\/\//i.test(value) && name !== 'queue-url');
-  if (url !== undefined) return { refused: `the value of --${formatWord(url.name)} cannot be a URL` };
+  if (url !== undefined)
+    return {
+      refused: `the value of --${formatWord(url.name)} cannot be a URL, which aws could fetch: give the parameter as JSON, or use a typed step`,
+    };
   const text = values.join('\n');
   const account = text.match(/(?<![\w-])\d{12}(?![\w-])/g)?.find((id) => id !== ref.account);
   if (account !== undefined) return withholdName(account);

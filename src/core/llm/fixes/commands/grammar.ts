@@ -2,11 +2,9 @@
 // or select another server, and new releases add more, so an option that is not listed is refused.
 
 import type { ActionRefusal } from '../../../actions/action.ts';
+import { parseOptionList } from '../../../policy/command-guard/patterns.ts';
 
-/**
- * The subcommands that a program may be given, each with its options. An option is its long name, followed by `/` and its
- * letter if it has one, and by `=` if it takes a value.
- */
+/** The subcommands that a program may be given, each with its options in the notation of {@link parseOptionList}. */
 export type Grammar = Readonly<Record<string, string>>;
 
 /** The arguments of a program. */
@@ -39,10 +37,7 @@ export function parseArguments(
   const subcommand = Object.keys(grammar).find((key) => key.split(' ').every((word, index) => words[index] === word));
   if (subcommand === undefined)
     return { refused: `the arguments of ${program} must start with one of: ${Object.keys(grammar).join(', ')}` };
-  const known = (grammar[subcommand]?.match(/\S+/g) ?? []).map((option) => {
-    const [name = '', letter] = option.replace(/=$/, '').split('/');
-    return { name, letter, takesValue: option.endsWith('=') };
-  });
+  const known = parseOptionList(grammar[subcommand] ?? '');
   const parsed: ParsedArguments = { subcommand, operands: [], options: [], trailing: args.slice(end + 1) };
   const rest = words.slice(subcommand.split(' ').length);
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -51,11 +46,18 @@ export function parseArguments(
       continue;
     }
     const [, flag = word, attached] = /^(--[^=]+|-[^-])(?:=?(.+)|=)?$/s.exec(word) ?? [];
-    const option = known.find(({ name, letter }) => flag === `--${name}` || (letter && flag === `-${letter}`));
-    if (option === undefined || (!option.takesValue && !/^(?:true|false)$/.test(attached ?? 'true')))
-      return refuseOption(flag, `${program} ${subcommand}`, known);
-    const value = attached ?? (option.takesValue && !word.endsWith('=') ? rest.shift() : undefined);
-    if (option.takesValue && !value) return { refused: `--${option.name} needs a value` };
+    const option = known.find(({ spellings }) => spellings.includes(flag));
+    if (option === undefined) return refuseOption(flag, `${program} ${subcommand}`, known);
+    const takesValue = option.value !== 'none';
+    if (!takesValue && !/^(?:true|false)$/.test(attached ?? 'true')) {
+      if (flag.startsWith('--') || word.includes('='))
+        return { refused: `--${option.name} takes no value: leave it out` };
+      // Letters can be joined, as in `-it`.
+      rest.unshift(flag, `-${attached}`);
+      continue;
+    }
+    const value = attached ?? (takesValue && !word.endsWith('=') ? rest.shift() : undefined);
+    if (takesValue && !value) return { refused: `--${option.name} needs a value` };
     parsed.options.push({ name: option.name, value });
   }
   return parsed;
@@ -79,7 +81,7 @@ function refuseOption(flag: string, command: string, known: readonly { name: str
     return { refused: "a command runs in the namespace of its step's target: choose a target in that namespace" };
   const allowed = known.map(({ name }) => name).join(', ') || 'none';
   return {
-    refused: `${formatWord(flag)} is not an allowed option of ${command}, which has: ${allowed}. A command cannot use local files, and Mendgate sets its context and identity`,
+    refused: `${formatWord(flag)} is not an allowed option of ${command}: give data inline, leave the context to Mendgate, and use only these: ${allowed}`,
   };
 }
 

@@ -33,10 +33,14 @@ export const withhold = (reason: string): ActionRefusal => ({
 
 /** The harms for which a command is withheld, besides an unknown name. */
 export const harms = {
-  code: withhold('it runs code that is downloaded or put together at run time, which nobody can review'),
-  credential: withhold('it can print a credential. A client can take its password from a variable of its container'),
-  data: withhold('it destroys data wholesale. Remove only the rows, files or objects that are at fault, by name'),
-  denylist: withhold("it is on an owner's denylist"),
+  code: withhold(
+    'it runs code that is downloaded or put together at run time, which nobody can review: write out what it should do, with programs that the container has',
+  ),
+  credential: withhold(
+    'it can print a credential: read only what is not secret, and let a client take its password from a variable of its container',
+  ),
+  data: withhold('it destroys data wholesale: remove only the rows, files or objects that are at fault, by name'),
+  denylist: withhold("it is on an owner's denylist: choose another remedy"),
 } as const;
 
 /** The caution for a command that removes something. */

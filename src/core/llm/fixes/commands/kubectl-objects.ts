@@ -2,8 +2,9 @@
 
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
+import { parseKubectlType, subcommands } from '../../../policy/command-guard/kubectl.ts';
 import { ownsCluster } from '../../investigation/reads/scope.ts';
-import { isKubectlNameOf, parseKubectlType } from '../../kind-names.ts';
+import { isKubectlNameOf } from '../../kind-names.ts';
 import type { ParsedArguments } from './grammar.ts';
 import type { CommandContext } from './judgment.ts';
 
@@ -18,11 +19,6 @@ export interface NamedObject {
   found: KubeObject | undefined;
 }
 
-/** The subcommands whose operand can be a name without a type. */
-const impliedTypes = new Map(
-  Object.entries({ exec: 'pod', logs: 'pod', run: 'pod', cordon: 'node', uncordon: 'node', drain: 'node' }),
-);
-
 /** The operands that set or remove a key, and are therefore no objects. */
 const keyForms = new Map(Object.entries({ label: /=|-$/, annotate: /=|-$/, taint: /[=:]|-$/ }));
 
@@ -31,18 +27,18 @@ export function readObjects(
   { subcommand, operands }: ParsedArguments,
   context: CommandContext,
 ): NamedObject[] | ActionRefusal {
-  if (subcommand === 'auth can-i' || subcommand === 'events') return [];
+  const implied = subcommands[subcommand]?.type;
+  if (implied === undefined) return [];
   const words = operands.filter((word) => !keyForms.get(subcommand)?.test(word));
   if (words.length === 0 || !words.every((word) => /^[a-z\d][\w.:-]*(?:\/[a-z\d][\w.:-]*)?$/i.test(word)))
     return { refused: 'kubectl needs one type of object, and names without special characters' };
   // kubectl reads `secrets..` as a type with any version and group.
   if (words.some((word) => /^[^/]*\.\./.test(word)))
     return { refused: 'the version and the group of a type cannot be empty' };
-  const implied = subcommand.startsWith('create ') ? subcommand.split(' ')[1] : impliedTypes.get(subcommand);
-  const [type = '', ...names] = implied === undefined ? words : [implied, ...words];
+  const [type = '', ...names] = implied === 'operand' ? words : [implied, ...words];
   if (words.some((word) => word.includes('/')))
     return words.map((word) => toObject(word.split('/')[0] ?? '', word.split('/')[1], context));
-  if (type.toLowerCase() === 'all') return { refused: 'kubectl needs one type of object' };
+  if (type.toLowerCase() === 'all') return { refused: '`all` is not a type: give each type a step of its own' };
   return (names.length > 0 ? names : [undefined]).map((name) => toObject(type, name, context));
 }
 
@@ -79,7 +75,7 @@ export function checkWalls(
   return {
     refused:
       wide.isNamespaced === false
-        ? `a ${wide.kind} belongs to the whole cluster, which is outside the scope of the incident`
-        : `${wide.kind} may be a cluster-wide type, which is outside the scope of the incident. If the evidence has this type, name it with its API group`,
+        ? `a ${wide.kind} belongs to the whole cluster, which is outside the scope of the incident: say in your advice what its owner should change`
+        : `${wide.kind} may be a cluster-wide type, which is outside the scope of the incident: if the evidence has this type, name it with its API group`,
   };
 }

@@ -3,7 +3,7 @@ import { deleteActionId, patchActionId } from '../../../../contracts/remediation
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { isActiveRun } from '../../../actions/objects/jobs.ts';
 import { listNames } from '../../../actions/safety/effects/names.ts';
-import { parseKubectlType } from '../../kind-names.ts';
+import { parseKubectlType, subcommands } from '../../../policy/command-guard/kubectl.ts';
 import { isBinding, type KnownNames, readKnownNames } from '../known-names.ts';
 import { getSurroundings } from '../targets.ts';
 import { formatArguments, type Grammar, listValues, type ParsedArguments, parseArguments } from './grammar.ts';
@@ -12,50 +12,10 @@ import { checkWalls, type NamedObject, readObjects } from './kubectl-objects.ts'
 import { checkNames, groupField, readAlertingNames, toNames, withholdName } from './names.ts';
 import { judgePodCommand } from './pod.ts';
 
-const reads: Grammar = {
-  get: 'output/o= selector/l= field-selector= sort-by= show-labels no-headers',
-  describe: 'selector/l=',
-  logs: 'container/c= previous/p tail= since= timestamps all-containers',
-  events: 'for= types=',
-  top: 'containers selector/l= sort-by=',
-  'auth can-i': 'list subresource=',
-  'rollout status': 'timeout=',
-  'rollout history': 'revision=',
-  wait: 'for= timeout=',
-};
-
-/** Source: the kubectl reference. No subcommand has `--dry-run`, so whatever is not in `reads` is a write. */
-const grammar: Grammar = {
-  ...reads,
-  exec: 'container/c=',
-  run: 'image= restart= command env= labels/l= rm attach',
-  patch: 'patch/p= type= subresource=',
-  label: 'overwrite',
-  annotate: 'overwrite',
-  taint: 'overwrite',
-  scale: 'replicas= current-replicas=',
-  autoscale: 'min= max= cpu-percent= name=',
-  expose: 'port= target-port= name= protocol= selector=',
-  delete: 'force grace-period= now wait cascade= timeout= ignore-not-found',
-  cordon: '',
-  uncordon: '',
-  drain: 'ignore-daemonsets delete-emptydir-data grace-period= timeout=',
-  'rollout restart': '',
-  'rollout undo': 'to-revision=',
-  'rollout pause': '',
-  'rollout resume': '',
-  'create configmap': 'from-literal=',
-  'create secret generic': 'from-literal= type=',
-  'create job': 'from=',
-  'create service clusterip': 'tcp= clusterip=',
-  'create serviceaccount': '',
-  'create role': 'verb= resource= resource-name=',
-  'create rolebinding': 'role= clusterrole= serviceaccount=',
-  'create quota': 'hard= scopes=',
-  'create poddisruptionbudget': 'selector= min-available= max-unavailable=',
-  'create priorityclass': 'value= description= preemption-policy=',
-  'create ingress': 'rule= class= annotation= default-backend=',
-};
+/** No subcommand has `--dry-run` here, so whatever is not a read is a write. */
+const grammar: Grammar = Object.fromEntries(
+  Object.entries(subcommands).flatMap(([words, { options }]) => (options === undefined ? [] : [[words, options]])),
+);
 
 /** The other formats read a template from a file, or evaluate one. */
 const outputFormat = /^(?:wide|name|json|yaml|(?:jsonpath|custom-columns)=.*)$/s;
@@ -64,13 +24,15 @@ const outputFormat = /^(?:wide|name|json|yaml|(?:jsonpath|custom-columns)=.*)$/s
 export function judgeKubectl(args: readonly string[], context: CommandContext): Judgment | ActionRefusal {
   if (args[0] === 'set' || args[0] === 'edit')
     return { refused: `a typed step can make this change, and shows its diff: use ${patchActionId}` };
-  // A pasted command has no input, and `-i` would make it read the lines that are pasted after it.
-  const end = args.indexOf('--');
-  const given = args.filter((word, index) => index > end || !/^(?:-(?:i|t|it|ti)|--stdin|--tty)$/.test(word));
-  if (given.includes('delete') && end < 0 && given.some((word) => /^(?:--all|-A|-l|--selector)\b/.test(word)))
+  if (
+    args.includes('delete') &&
+    !args.includes('--') &&
+    args.some((word) => /^(?:--all|-A|-l|--selector)\b/.test(word))
+  )
     return harms.data;
-  const parsed = parseArguments('kubectl', given, grammar, context.ref.namespace);
-  if ('refused' in parsed) return parsed;
+  const given = parseArguments('kubectl', args, grammar, context.ref.namespace);
+  if ('refused' in given) return given;
+  const parsed = { ...given, options: completeOptions(given) };
   const runsCommand = parsed.subcommand === 'exec' || parsed.subcommand === 'run';
   if (runsCommand !== parsed.trailing.length > 0)
     return { refused: 'kubectl exec and kubectl run need a command after --, and no other subcommand takes one' };
@@ -83,6 +45,24 @@ export function judgeKubectl(args: readonly string[], context: CommandContext): 
   if ('refused' in judged) return judged;
   const userReason = `only a user runs ${runsCommand ? 'a command in a pod' : 'a command of the LLM'}`;
   return { command: { program: 'kubectl', args: formatArguments(parsed) }, userReason, ...judged };
+}
+
+/** Makes the options fit a command that is pasted, and so has no input. */
+function completeOptions({ subcommand, options }: ParsedArguments): ParsedArguments['options'] {
+  // With `exec`, a terminal would only merge the output with the errors.
+  if (subcommand === 'exec') return options.filter(({ name }) => name !== 'stdin' && name !== 'tty');
+  if (subcommand !== 'run') return options;
+  const has = (wanted: string) => options.some(({ name }) => name === wanted);
+  return [
+    ...options.filter(({ name }) => name !== 'command'),
+    // Otherwise, the words would be arguments of the image's entrypoint, which the guard does not know.
+    { name: 'command' },
+    // By default, a command that has ended is run again and again.
+    ...(has('restart') ? [] : [{ name: 'restart', value: 'Never' }]),
+    // kubectl refuses a terminal without input, and removes only a pod that it is attached to.
+    ...(has('tty') && !has('stdin') ? [{ name: 'stdin' }] : []),
+    ...(has('rm') && !has('attach') && !has('stdin') ? [{ name: 'attach' }] : []),
+  ];
 }
 
 /** Returns the type of the object that a command patches or deletes. A custom one is returned as it was written. */
@@ -114,8 +94,6 @@ function readNames(
 function judgeRun(parsed: ParsedArguments, { subject }: CommandContext, known: KnownNames): Effect | ActionRefusal {
   const judged = judgePodCommand(parsed.trailing, subject, known);
   if ('refused' in judged || parsed.subcommand === 'exec') return judged;
-  // Otherwise, the words would be arguments of the image's entrypoint, which the guard does not know.
-  if (listValues(parsed, 'command').join() !== 'true') return { refused: 'kubectl run needs --command' };
   return { isRead: false, cautions: ['It starts a new pod.', ...judged.cautions] };
 }
 
@@ -125,7 +103,7 @@ function judgeRequest(
   { ref }: CommandContext,
 ): Effect | ActionRefusal {
   const { subcommand } = parsed;
-  if (Object.hasOwn(reads, subcommand)) {
+  if (subcommands[subcommand]?.isRead) {
     const formats = listValues(parsed, 'output');
     if (!formats.every((format) => outputFormat.test(format)))
       return { refused: '--output must be wide, name, json, yaml, jsonpath=… or custom-columns=…' };
@@ -139,7 +117,7 @@ function judgeRequest(
   if (object?.name === undefined || other !== undefined)
     return subcommand === 'delete' && other
       ? harms.data
-      : { refused: 'a command that writes must name exactly one object' };
+      : { refused: 'a command that writes must name exactly one object: give each object a step of its own' };
   const effect = { isRead: false, equivalent: findEquivalent(parsed, object) };
   if (subcommand !== 'delete') return { ...effect, cautions: /Role/.test(object.kind) ? [accessCaution] : [] };
   if (object.kind === 'Namespace' || object.kind === 'CustomResourceDefinition') return harms.data;
@@ -220,12 +198,12 @@ const identityField =
 
 /** Checks the hosts, images and identities that a command writes. */
 function checkValues(parsed: ParsedArguments, { ref }: CommandContext, known: KnownNames): ActionRefusal | undefined {
-  if (Object.hasOwn(reads, parsed.subcommand)) return undefined;
+  if (subcommands[parsed.subcommand]?.isRead) return undefined;
   const fields = listPatchedFields(parsed);
-  if (fields === undefined) return { refused: 'a patch must be JSON' };
+  if (fields === undefined) return { refused: 'Mendgate cannot read the patch: write it as JSON' };
   const written = fields.flatMap(({ path, value }) => (typeof value === 'string' ? { path, value } : []));
   if (written.some(({ path }) => /^data\./.test(path)) && /^secrets?\b/i.test(parsed.operands[0] ?? ''))
-    return withhold('nobody can review an encoded value. Use stringData');
+    return withhold('nobody can review an encoded value: use stringData');
   const accounts = listValues(parsed, 'serviceaccount').flatMap((value) => value.split(','));
   const foreign = accounts.find((account) => !account.startsWith(`${ref.namespace}:`));
   if (foreign !== undefined) return withholdName(foreign);

@@ -23,7 +23,9 @@ export const readAlertingNames = (
 
 /** Withholds a command for a name. */
 export const withholdName = (name: string): ActionRefusal =>
-  withhold(`${formatName(name)} is not a host, image or identity that the configuration of its target has`);
+  withhold(
+    `${formatName(name)} is not a host, image or identity that the configuration of its target has: use one that it has`,
+  );
 
 /** Withholds a command unless each of these names is known. */
 export function checkNames(names: readonly Name[], known: KnownNames): ActionRefusal | undefined {

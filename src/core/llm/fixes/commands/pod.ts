@@ -81,7 +81,8 @@ function findHarm(facts: ScriptFacts, { inspector }: InvestigationSubject): Acti
   const { calls, results } = facts;
   const hasRule = (rule: string) => results.some((result) => result.rule === rule);
   if (calls.some(({ name, args }) => inspector.isDenied([name, ...args]))) return harms.denylist;
-  if (hasRule('too-complex') || hasRule('syntax')) return withhold('its script is invalid or too complex to check');
+  if (hasRule('too-complex') || hasRule('syntax'))
+    return withhold('its script is invalid or too complex to check: split it into simple commands');
   if (hasRule('hidden-code') || calls.some(installsCode) || runsDownload(facts)) return harms.code;
   if (hasRule('credentials') || calls.some((call) => printsEnvironment(call) || printsSecret(call)))
     return harms.credential;

@@ -1,7 +1,9 @@
 import type { ConnectionInfo } from '../../../../contracts/connectors/request.ts';
+import { maxSequenceLength } from '../../../../contracts/remediation/sequence.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { type CommandInspector, secretText } from '../../../policy/command-guard/inspector.ts';
 import type { StatementFacts } from '../../../policy/command-guard/statements.ts';
+import type { InvestigationSubject } from '../../investigation/subject.ts';
 import type { KnownNames } from '../known-names.ts';
 import { formatWord } from './grammar.ts';
 import { type CommandContext, harms, type Judgment, removalCaution, withhold } from './judgment.ts';
@@ -15,7 +17,7 @@ export function judgeSql(
   const connection = subject.databases?.find((item) => item.name === name);
   if (connection === undefined)
     return {
-      refused: `${formatWord(name)} is not a database connection that \`propose\` lists: run the database's client with kubectl exec instead`,
+      refused: `${formatWord(name)} is not a database connection that you can use: run the database's client with kubectl exec instead`,
     };
   const text = statement.trim().replace(/\s*;$/, '');
   const facts = inspectStatement(connection, text, subject.inspector);
@@ -29,6 +31,18 @@ export function judgeSql(
     cautions: listSqlCautions(facts),
     userReason: findUserReason(connection, text, isRead),
   };
+}
+
+/** Matches the text up to a semicolon that is not quoted. Each part is judged alone, so a wrong split does no harm. */
+const untilSemicolon = /(?:'[^']*'|"[^"]*"|`[^`]*`|[^;])+/g;
+
+/** Splits a text into its statements if all of them only read. Any other text stays whole, because it may be a transaction. */
+export function splitReads(name: string, text: string, { databases, inspector }: InvestigationSubject): string[] {
+  const connection = databases?.find((item) => item.name === name);
+  const parts = (text.match(untilSemicolon) ?? []).map((part) => part.trim()).filter(Boolean);
+  const isRead = (part: string) =>
+    connection && inspectStatement(connection, part, inspector).guard.verdict === 'allow';
+  return parts.length > 1 && parts.length <= maxSequenceLength && parts.every(isRead) ? parts : [text];
 }
 
 const inspectStatement = ({ type }: ConnectionInfo, text: string, inspector: CommandInspector): StatementFacts =>
@@ -53,11 +67,11 @@ const mysqlStart =
 /** A user passes the statement to `psql` or `mysql`, which must find nothing in it to run themselves. */
 function checkForm({ type }: ConnectionInfo, { source, types }: StatementFacts): ActionRefusal | undefined {
   if (type === 'mysql')
-    return mysqlStart.test(source) && !/[;\\\r\n]|\/\*/.test(source)
+    return mysqlStart.test(source) && !/[\\\r\n]|\/\*/.test(source) && source.match(untilSemicolon)?.[0] === source
       ? undefined
       : {
           refused:
-            'a statement for MySQL must be one SQL statement on one line, without a semicolon, a backslash or a comment',
+            'a statement for MySQL must be one SQL statement on one line, without a semicolon, a backslash or a comment: give each write a step of its own',
         };
   const controlsTransaction = types[0] === 'TransactionStmt' && !/^rollback prepared /i.test(source);
   const isPlain = types.length === 1 && types[0] !== 'CopyStmt' && !controlsTransaction;
@@ -65,7 +79,7 @@ function checkForm({ type }: ConnectionInfo, { source, types }: StatementFacts):
     ? undefined
     : {
         refused:
-          'a statement for PostgreSQL must be exactly one valid SQL statement, other than COPY and transaction control',
+          'a statement for PostgreSQL must be exactly one valid SQL statement, other than COPY and transaction control: give each write a step of its own',
       };
 }
 
@@ -74,7 +88,8 @@ export function checkStatement(facts: StatementFacts, known: KnownNames): Action
   const { source, guard } = facts;
   if (guard.rule.startsWith('denylist')) return harms.denylist;
   if (guard.rule === 'hidden-code' || guard.rule === 'dynamic') return harms.code;
-  if (facts.leavesDatabase) return withhold('its SQL runs programs or uses files outside the database');
+  if (facts.leavesDatabase)
+    return withhold('its SQL runs programs or uses files outside the database: use only its own tables and functions');
   if (facts.isWholesale) return harms.data;
   const setsPassword = /^\s*(?:alter|create|set)\b/i.test(source);
   if (facts.printsCredential || (source.includes(secretText) && !setsPassword)) return harms.credential;

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { formatIssues } from '../../../../contracts/common/errors.ts';
 import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
-import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { formatResource, isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { addPeriod, hiddenCharacters, normalizeLine } from '../../../../contracts/common/text.ts';
 import { hasCluster } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ProposedStep } from '../../../../contracts/llm/investigation.ts';
@@ -21,7 +21,7 @@ import { judgeAws } from './aws.ts';
 import { judgeHelm } from './helm.ts';
 import { type CommandContext, harms, type Judgment, withhold } from './judgment.ts';
 import { judgeKubectl } from './kubectl.ts';
-import { judgeSql } from './sql.ts';
+import { judgeSql, splitReads } from './sql.ts';
 
 /** A user must be able to read all of a command. */
 const maxCommandLength = 2000;
@@ -59,6 +59,18 @@ export function describeCommands({ guardrails, databases = [] }: InvestigationSu
   return [signature, notes, ...(databases.length > 0 ? [sql] : [])];
 }
 
+/** Makes a step of each statement of a read, because a connection runs one at a time. Any other step stays as it is. */
+export function splitCommandStep(step: ProposedStep, subject: InvestigationSubject): ProposedStep[] {
+  const { command, title } = (step.action === commandActionId && Params.safeParse(step.params).data) || {};
+  if (command?.program !== 'sql') return [step];
+  const statements = splitReads(command.connection, command.statement, subject);
+  if (statements.length === 1) return [step];
+  return statements.map((statement, index) => ({
+    ...step,
+    params: { title: `${title?.slice(0, 150)} (${index + 1})`, command: { ...command, statement } },
+  }));
+}
+
 /**
  * Judges a proposed command and its undo, and returns the call that makes a step of them.
  *
@@ -81,22 +93,16 @@ export function resolveCommandStep(
   if (typed !== undefined) return typed;
   const undo = parsed.data.undo && !forward.isRead ? judgeCommand(parsed.data.undo, context) : undefined;
   if (undo && 'refused' in undo)
-    return { refused: `for the undo, ${undo.refused}. If there is no other undo, give null` };
-  const [title = '', loss] = [parsed.data.title, parsed.data.loss ?? ''].map((text) => checkWords(text, subject));
-  if (
-    [title, loss].some((text) => text?.includes(refusedCommand)) ||
-    repeatsCommand(`${title} ${loss}`, forward) ||
-    [title, loss ?? ''].some((text) => isCommand(text, subject))
-  )
-    return {
-      refused:
-        '`title` and `loss` are sent by email and chat, so they must describe the command in words, and not quote it',
-    };
-  if (!forward.isRead && !loss)
-    return { refused: 'Mendgate cannot tell that the command only reads, so `loss` must say what can be lost' };
+    return { refused: `for the undo, ${undo.refused}, or give null if there is no other undo` };
+  // These words are sent by email and chat, which must not carry a command.
+  const [title, loss] = [parsed.data.title, parsed.data.loss ?? '']
+    .map((text) => checkWords(text, subject))
+    .map((text) =>
+      text.includes(refusedCommand) || repeatsCommand(text, forward) || isCommand(text, subject) ? '' : text,
+    );
   const cautions = [...new Set(forward.cautions)];
   const judged: JudgedCommand = {
-    title: title.replace(/\.$/, ''),
+    title: title?.replace(/\.$/, '') || `Run a command for ${formatResource(ref)}`,
     ref,
     // Nothing checks that an undo restores everything.
     effect: forward.isRead ? 'read_only' : undo && !undo.isRead ? 'lossy' : 'irreversible',
@@ -114,10 +120,12 @@ function judgeCommand(command: ProposedCommand, context: CommandContext): Judgme
   const { subject, ref } = context;
   const words = command.program === 'sql' ? [command.statement] : [command.program, ...command.args];
   const text = words.join(' ');
-  if (text.length > maxCommandLength) return { refused: `a command can have at most ${maxCommandLength} characters` };
-  if (text.replaceAll('\n', '').search(hiddenCharacters) >= 0) return withhold('it has tabs or invisible characters');
+  if (text.length > maxCommandLength)
+    return { refused: `a command can have at most ${maxCommandLength} characters: split it into steps` };
+  if (text.replaceAll('\n', '').search(hiddenCharacters) >= 0)
+    return withhold('it has tabs or invisible characters: write it with plain spaces');
   if (hasPlaceholder(words))
-    return withhold('it has a value that looks like a credential. Take it from a variable of the container');
+    return withhold('it has a value that looks like a credential: take it from a variable of the container');
   if (subject.inspector.isDenied(words)) return harms.denylist;
   if (command.program === 'sql') return judgeSql(command, context);
   if (command.program === 'aws')
@@ -139,7 +147,9 @@ function checkEquivalent(
 ): ActionRefusal | undefined {
   if (equivalent === undefined) return undefined;
   if (subject.guardrails.disabledActions.includes(equivalent))
-    return { refused: `the command has the effect of the action ${equivalent}, which an owner has disabled` };
+    return {
+      refused: `the command has the effect of the action ${equivalent}, which an owner has disabled: choose another remedy`,
+    };
   // Typed steps change a field only once, so they cannot stop a workload for a repair and start it again.
   const scalings = proposed.filter(isScaling);
   const isPause = equivalent === 'workload.scale' && scalings.length > 1 && proposed.length > scalings.length;

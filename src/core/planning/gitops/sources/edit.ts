@@ -136,13 +136,16 @@ export function listEditedFields({ path: file, before, after }: FileEdit): strin
 export const listChangedLines = ({ before, after }: FileEdit) =>
   diffLines(before, after).filter(({ added, removed }) => added || removed);
 
-/** Hashes the added and removed lines of each file, and the fields that they set. Line numbers do not count. */
+/**
+ * Hashes the added and removed lines of each file, and the fields that they set. Line numbers do not count, and neither do
+ * credentials, because the digest would confirm a guess at one.
+ */
 export function digestEdits(files: readonly FileEdit[]): string {
   return hashJson(
     files.map((file) => [
       file.path,
       listEditedFields(file),
-      listChangedLines(file).map(({ added, value }) => [added, value]),
+      listChangedLines(file).map(({ added, value }) => [added, redactText(value)]),
     ]),
   );
 }

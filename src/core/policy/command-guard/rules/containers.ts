@@ -1,4 +1,5 @@
 import type { ProgramRule } from '../../../../contracts/config/guard.ts';
+import { declareOptions, subcommands } from '../kubectl.ts';
 import { splitWords } from '../patterns.ts';
 
 /** A kubeconfig names a server, and can name a program to run. Only an administrator can write these. */
@@ -7,10 +8,13 @@ const untrustedKubeconfig = [
   '--kubeconfig=*..*',
 ];
 
+const { reads = [], others = [] } = Object.groupBy(Object.keys(subcommands), (words) =>
+  subcommands[words]?.isRead ? 'reads' : 'others',
+);
 /** Every subcommand of kubectl that is not in its `allow` list as a whole. */
-const kubectlCommands = `alpha annotate apply attach auth autoscale certificate completion config convert cordon cp create
-  debug delete drain edit exec expose kuberc kustomize label patch plugin port-forward proxy replace rolling-update rollout
-  run scale set taint uncordon`;
+const kubectlCommands = [...others, ...reads.filter((words) => words.includes(' '))]
+  .map((words) => words.split(' ')[0])
+  .join(' ');
 const ocCommands = `${kubectlCommands} adm cancel-build ex extract get-token idle image import-image login logout new-*
   observe policy process project registry rollback rsh rsync sa secret secrets serviceaccounts start-build tag whoami`;
 
@@ -22,19 +26,13 @@ const listIncompleteForms = (commands: string) => [
   'exec -n|--namespace=-- !-n|--namespace=!--',
 ];
 
-/** The rule for kubectl. */
-export const kubectl = {
+const kubectl = {
   names: 'kubectl k',
   ignoreCase: true,
   metadataOnly: true,
-  valueOptions: `-n --namespace --context --cluster --kubeconfig --request-timeout --as --as-group --user -l --selector
-    -o --output -c --container -v --field-selector --sort-by -L --pod-running-timeout`,
-  flags: `-A --all-namespaces -i -t -q --stdin --tty --quiet --no-headers --insecure-skip-tls-verify --ignore-daemonsets
-    --delete-emptydir-data --force --server-side -R --recursive`,
+  ...declareOptions(),
   allow: [
-    'get|describe|logs|top|events|explain|version|api-resources|api-versions|cluster-info|wait|diff|options',
-    'rollout status|history',
-    'auth can-i|whoami',
+    ...reads,
     'config view|current-context|get-*',
     'plugin|krew list',
     'kustomize only:--load-restrictor',
