@@ -73,6 +73,7 @@ const CatalogSection = z.strictObject({
     'missing grant',
     'trigger',
     'rule',
+    'event',
     'job',
     'row security',
     'index',

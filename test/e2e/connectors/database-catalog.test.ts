@@ -159,7 +159,7 @@ describe.each([
     collected: [
       /Grants on shop.invoices \('app'@'%' has DELETE, SELECT, UPDATE\)/,
       /Trigger shop.audit_orders on orders \(BEFORE INSERT, created .*\): SET @a = sleep\(9\)/,
-      /Scheduled job shop.empty_carts \(ENABLED, EVERY 5 MINUTE, .*\): DELETE FROM carts/,
+      /Scheduled event shop.empty_carts \(ENABLED, EVERY 5 MINUTE, .*\): DELETE FROM carts/,
       /Role 'app'@'%' lacks a direct grant of INSERT on shop.invoices/,
     ],
     asked: [
@@ -300,6 +300,16 @@ describe('postgres', () => {
     expect(
       await superuser.query("SELECT setting FROM pg_settings WHERE name IN ('archive_command', 'statement_timeout')"),
     ).toBe('0');
+  });
+
+  test('answers from its own catalog what information_schema would hide from the user', async () => {
+    const { query } = openSource('postgres');
+    expect(await query('SELECT trigger_name, event_manipulation FROM information_schema.triggers ORDER BY 2')).toBe(
+      'audit_orders|INSERT\naudit_orders|UPDATE',
+    );
+    expect(await superuser.query("SELECT current_setting('max_connections'), current_setting('archive_command')")).toBe(
+      '100|',
+    );
   });
 
   test('a source with a database of its own reads no other', async () => {

@@ -106,11 +106,12 @@ test('a statement that PostgreSQL cancels does not keep the later ones from runn
   const owner = new pg.Client({ host, port, database, user, password });
   await owner.connect();
   onTestFinished(() => owner.end());
-  // The lock is on the view alone, which only the statements for limits and settings use.
+  // The lock is on the view alone, which only the statement for limits uses.
   await owner.query('BEGIN; ALTER VIEW pg_catalog.pg_roles OWNER TO monitor');
   expect(await openSource('postgres').readDatabase?.({ budget: { calls: 1, bytes: 1e6, seconds: 15 } })).toMatchObject({
     sessions: [{ state: 'idle in transaction' }],
-    unread: ['connection limits (timed out)', 'settings (timed out)'],
+    unread: ['connection limits (timed out)'],
+    readOnly: false,
   });
 });
 

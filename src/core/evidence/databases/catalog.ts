@@ -57,7 +57,8 @@ const labels: Record<CatalogSection['type'], [one: string, all: string]> = {
   database: ['Database', 'closed databases'],
   role: ['Role', 'locked or limited roles'],
   trigger: ['Trigger', 'triggers'],
-  job: ['Scheduled job', 'scheduled events or jobs'],
+  event: ['Scheduled event', 'scheduled events'],
+  job: ['pg_cron job', 'pg_cron jobs'],
   'missing grant': ['Role', 'missing grants'],
   setting: ['Setting', 'settings for sessions'],
   rule: ['Rule', 'rules'],
@@ -67,7 +68,7 @@ const labels: Record<CatalogSection['type'], [one: string, all: string]> = {
 };
 const order = Object.keys(labels);
 /** An empty section of another type proves nothing, because it is a selection or needs an optional grant. */
-const completeTypes: readonly CatalogSection['type'][] = ['trigger', 'job', 'rule', 'row security', 'index'];
+const completeTypes: readonly CatalogSection['type'][] = ['trigger', 'event', 'job', 'rule', 'row security', 'index'];
 
 function describeEntry(type: CatalogSection['type'], { name, table, detail, definition }: CatalogEntry): string {
   const subject = `${labels[type][0]} ${name}`;

@@ -80,8 +80,8 @@ function compileOperation(node: Node, names: Names): string {
   if ('SQLValueFunction' in node && /^SVFOP_CURRENT_(?:DATE|TIMESTAMP|USER)$/.test(node.SQLValueFunction.op ?? ''))
     return `${node.SQLValueFunction.op?.replace('SVFOP_', '')}`;
   // An array of arrays could double in size with each subquery.
-  const elements = 'A_ArrayExpr' in node && names.dialect.engine === 'postgres' && node.A_ArrayExpr.elements;
-  if (elements && elements.every((element) => 'A_Const' in element)) return `ARRAY[${compileList(elements, names)}]`;
+  const elements = 'A_ArrayExpr' in node && names.dialect.engine === 'postgres' ? node.A_ArrayExpr.elements : undefined;
+  if (elements?.every((element) => 'A_Const' in element)) return `ARRAY[${compileList(elements, names)}]`;
   return refuseSyntax(`The expression ${Object.keys(node)[0]}`);
 }
 
@@ -180,6 +180,12 @@ function compileCast({ arg, typeName = {} }: TypeCast, names: Names): Value {
   return { name: value.name, sql: `CAST(${useValue(value)} AS ${type}${suffix})` };
 }
 
+/** Reads a setting from the listed rows of `pg_settings`, because the server's function would return any. */
+function lookUpSetting(name: Value | undefined, { relations }: Dialect): string {
+  const wanted = quoteText(name?.literal ?? refuseSyntax('A computed name of a setting'), 'postgres');
+  return `(SELECT concat(setting, ' (' || unit || ')') FROM ${relations.pg_settings?.from} AS s WHERE lower(name) = lower(${wanted}))`;
+}
+
 /** Given a definition, these return all of it. It is cut only after it has been masked. */
 const wholeTextFunctions = ['left', 'substr', 'substring', 'pg_get_expr'];
 
@@ -202,6 +208,7 @@ function compileCall(call: FuncCall, names: Names): Value {
   const [first] = values;
   if (first?.masked && wholeTextFunctions.includes(name)) return first;
   if (name === 'to_regclass' && first?.literal) return { name, sql: lookUpObject(first.literal, 'regclass') };
+  if (name === 'current_setting') return { name, sql: lookUpSetting(first, names.dialect) };
   const tableArgument = findTableArgument(name, values.length);
   const operands = values.map((value, index) =>
     index === tableArgument && value.literal ? lookUpObject(value.literal, 'regclass') : useValue(value),

@@ -1,6 +1,6 @@
 // The statements that summarize the catalog of MySQL or MariaDB. Each returns a name, a table, a detail and a definition.
 import { maxDefinitionLength, quoteList } from './dialect.ts';
-import type { SummaryQueries } from './summary.ts';
+import type { SummaryQueries } from './session.ts';
 
 const isUserSchema = (column: string) =>
   `${column} NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'mendgate')`;
@@ -63,7 +63,7 @@ export const buildMysqlQueries = (names: readonly string[]): SummaryQueries => (
       concat_ws(', ', concat(action_timing, ' ', event_manipulation), concat('created ', left(created, 19))),
       left(action_statement, ${maxDefinitionLength})
     FROM mendgate.triggers WHERE ${isUserSchema('trigger_schema')} ORDER BY created DESC`,
-  job: `
+  event: `
     SELECT concat(event_schema, '.', event_name), NULL, concat_ws(', ', status, concat('EVERY ', interval_value, ' ', interval_field),
       concat('AT ', left(execute_at, 19)), concat('changed ', left(last_altered, 19)), concat('last run ', left(last_executed, 19))),
       left(event_definition, ${maxDefinitionLength})

@@ -15,6 +15,12 @@ export const hideSettings = (column: string): string => `ARRAY(
     THEN item ELSE setting_name || '=(hidden)' END
   FROM unnest(${column}) AS item, split_part(item, '=', 1) AS setting_name)`;
 
+/** When a row of `pg_trigger` fires. The bits of `tgtype` are those of `pg_trigger.h`. */
+export const triggerTiming = `CASE WHEN tgtype & 2 > 0 THEN 'BEFORE' WHEN tgtype & 64 > 0 THEN 'INSTEAD OF' ELSE 'AFTER' END`;
+/** The end of a `FROM` clause that has a row for each `event` of a row of `pg_trigger`. */
+export const triggerEvents = `(VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE'), (32, 'TRUNCATE')) AS e (flag, event)
+  WHERE tgtype & flag > 0`;
+
 const roleColumns =
   'oid rolname rolsuper rolinherit rolcreaterole rolcreatedb rolcanlogin rolreplication rolconnlimit rolvaliduntil rolbypassrls';
 
@@ -80,6 +86,7 @@ const relations: Record<string, Relation> = {
     from: `(SELECT ${splitNames(roleColumns).join(', ')}, ${hideSettings('rolconfig')} AS rolconfig FROM pg_catalog.pg_roles)`,
     columns: `${roleColumns} rolconfig`,
   },
+  pg_user: { columns: 'usename usesysid usecreatedb usesuper userepl usebypassrls valuntil' },
   pg_auth_members: { columns: 'roleid member grantor admin_option' },
   pg_default_acl: { columns: 'defaclrole defaclnamespace defaclobjtype defaclacl' },
   pg_database: { columns: 'oid datname datdba datallowconn datconnlimit datistemplate datacl datfrozenxid datminmxid' },
@@ -139,6 +146,19 @@ const relations: Record<string, Relation> = {
     columns: 'jobid jobname schedule database username active',
     definitions: 'command',
   },
+  'information_schema.tables': {
+    from: `(SELECT nspname AS table_schema, relname AS table_name, CASE relkind WHEN 'v' THEN 'VIEW' ELSE 'BASE TABLE' END AS table_type
+      FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p', 'v'))`,
+    columns: 'table_schema table_name table_type',
+  },
+  'information_schema.triggers': {
+    from: `(SELECT nspname AS trigger_schema, tgname AS trigger_name, nspname AS event_object_schema, relname AS event_object_table,
+        event AS event_manipulation, ${triggerTiming} AS action_timing, pg_get_triggerdef(t.oid) AS action_statement
+      FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = tgrelid
+        JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace, ${triggerEvents} AND NOT tgisinternal)`,
+    columns: 'trigger_schema trigger_name event_object_schema event_object_table event_manipulation action_timing',
+    definitions: 'action_statement',
+  },
   'information_schema.columns': {
     from: `(SELECT nspname AS table_schema, relname AS table_name, attname AS column_name, attnum AS ordinal_position,
         format_type(atttypid, atttypmod) AS data_type, CASE WHEN attnotnull THEN 'NO' ELSE 'YES' END AS is_nullable,
@@ -154,7 +174,8 @@ const relations: Record<string, Relation> = {
   'information_schema.role_table_grants': tablePrivileges,
 };
 
-const typeNames = splitNames(`text varchar name bool int2 int4 int8 numeric float4 float8 oid date timestamp timestamptz
+const typeNames =
+  splitNames(`text char varchar name bool int2 int4 int8 numeric float4 float8 oid date timestamp timestamptz
   interval regclass regproc regprocedure regrole regnamespace regtype`);
 
 /** PostgreSQL 10 or later. */
@@ -167,12 +188,12 @@ export const postgresDialect: Dialect = {
     has_column_privilege has_sequence_privilege has_schema_privilege has_database_privilege has_function_privilege
     pg_size_pretty pg_relation_size pg_table_size pg_indexes_size pg_total_relation_size pg_database_size pg_blocking_pids
     pg_backend_pid pg_is_in_recovery pg_postmaster_start_time pg_conf_load_time pg_current_wal_lsn pg_wal_lsn_diff
-    pg_last_xact_replay_timestamp`),
+    pg_last_xact_replay_timestamp pg_get_function_identity_arguments pg_get_function_result current_setting`),
   growingFunctions: splitNames('concat concat_ws replace quote_ident array_to_string'),
   definitionFunctions: splitNames(
     'pg_get_triggerdef pg_get_functiondef pg_get_constraintdef pg_get_indexdef pg_get_viewdef',
   ),
   tableFunctions: { unnest: ['unnest'], aclexplode: ['grantor', 'grantee', 'privilege_type', 'is_grantable'] },
   operators: splitNames('= <> < > <= >= + - * / % & @> <@ && ~ ~* !~ !~*'),
-  types: Object.fromEntries(typeNames.map((name) => [name, `pg_catalog.${name}`])),
+  types: Object.fromEntries(typeNames.map((name) => [name, `pg_catalog."${name}"`])),
 };

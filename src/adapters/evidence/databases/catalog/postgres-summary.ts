@@ -1,11 +1,14 @@
 // The statements that summarize a PostgreSQL catalog. Each returns a name, a table, a detail and a definition.
 import { maxDefinitionLength, quoteList } from './dialect.ts';
-import { hideSettings } from './postgres-dialect.ts';
-import type { SummaryQueries } from './summary.ts';
+import { hideSettings, triggerEvents, triggerTiming } from './postgres-dialect.ts';
+import type { SummaryQueries } from './session.ts';
 
 /** The objects that a server comes with have lower IDs. */
 const firstUserOid = 16384;
 const countSessions = (role: string) => `(SELECT count(*) FROM pg_stat_activity WHERE usesysid = ${role}.oid)`;
+/** The relations of an extension are not an application's, and the sequence of an identity column needs no grant. */
+const isOwnRelation = (oid: string) =>
+  `NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = ${oid} AND deptype IN ('e', 'i'))`;
 const getBody = (oid: string) => `(SELECT left(prosrc, ${maxDefinitionLength}) FROM pg_proc WHERE oid = ${oid})`;
 
 /** What is the same in every database of a server. */
@@ -45,8 +48,9 @@ const missingGrants = `
     SELECT oid, rolname FROM pg_roles r WHERE rolcanlogin AND NOT rolsuper AND rolname <> current_user
     ORDER BY ${countSessions('r')} DESC LIMIT 5
   ), relations AS (
-    SELECT oid, relkind = 'S' AS is_sequence, relnamespace FROM pg_class
-    WHERE relkind IN ('r', 'p', 'S') AND oid >= ${firstUserOid} AND relpersistence <> 't' AND NOT relispartition LIMIT 2000
+    SELECT oid, relkind = 'S' AS is_sequence, relnamespace FROM pg_class c
+    WHERE relkind IN ('r', 'p', 'S') AND oid >= ${firstUserOid} AND relpersistence <> 't' AND NOT relispartition
+      AND ${isOwnRelation('c.oid')} LIMIT 2000
   ), checks AS (
     SELECT r.oid AS role, rolname, relnamespace, privilege, c.oid::regclass::text AS name,
       CASE WHEN is_sequence THEN has_sequence_privilege(r.oid, c.oid, 'USAGE, UPDATE')
@@ -83,8 +87,8 @@ const listGrants = (names: string) => `
   ) AS objects`;
 
 /**
- * What belongs to one database, the most recently changed first. The bits of `tgtype` are those of `pg_trigger.h`;
- * `pg_get_triggerdef` could wait for a locked table.
+ * What belongs to one database, the most recently changed first. It avoids `pg_get_triggerdef`, which
+ * could wait for a locked table.
  *
  * @param names - The relations and schemas whose grants are listed.
  */
@@ -94,11 +98,10 @@ export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries =
   trigger: `
     SELECT tgname, tgrelid::regclass, concat(
       CASE WHEN tgenabled IN ('D', 'R') THEN 'disabled, ' END,
-      CASE WHEN tgtype & 2 > 0 THEN 'BEFORE ' WHEN tgtype & 64 > 0 THEN 'INSTEAD OF ' ELSE 'AFTER ' END,
-      (SELECT string_agg(event, ' OR ') FROM (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE'), (32, 'TRUNCATE')) e (flag, event)
-        WHERE tgtype & flag > 0),
+      ${triggerTiming}, ' ', (SELECT string_agg(event, ' OR ') FROM ${triggerEvents}),
       CASE WHEN tgqual IS NOT NULL THEN ' with a condition' END, ', calls ', tgfoid::regproc), ${getBody('tgfoid')}
-    FROM pg_trigger t WHERE NOT tgisinternal ORDER BY least(age(t.xmin), (SELECT age(xmin) FROM pg_proc WHERE oid = tgfoid))`,
+    FROM pg_trigger t WHERE NOT tgisinternal AND ${isOwnRelation('tgrelid')}
+    ORDER BY least(age(t.xmin), (SELECT age(xmin) FROM pg_proc WHERE oid = tgfoid))`,
   rule: `
     SELECT rulename, ev_class::regclass, NULL, left(pg_get_ruledef(oid, true), ${maxDefinitionLength})
     FROM pg_rewrite WHERE rulename <> '_RETURN' AND oid >= ${firstUserOid} ORDER BY age(xmin)`,
@@ -108,7 +111,7 @@ export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries =
       left(nullif(concat_ws(' ', 'USING ' || pg_get_expr(polqual, polrelid), 'WITH CHECK ' || pg_get_expr(polwithcheck, polrelid)), ''),
         ${maxDefinitionLength})
     FROM pg_class c LEFT JOIN pg_policy p ON polrelid = c.oid
-    WHERE relrowsecurity AND relnamespace::regnamespace::text <> 'cron' ORDER BY least(age(c.xmin), age(p.xmin))`,
+    WHERE relrowsecurity AND ${isOwnRelation('c.oid')} ORDER BY least(age(c.xmin), age(p.xmin))`,
   index: `SELECT indexrelid::regclass, indrelid::regclass, 'invalid' FROM pg_index WHERE NOT indisvalid ORDER BY age(xmin)`,
   // A sequence also ends where the type of its column does. Its value is null without the privilege SELECT.
   sequence: `

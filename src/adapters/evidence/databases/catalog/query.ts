@@ -4,7 +4,7 @@ import type { CatalogQuery, CatalogResult } from '../../../../core/platform/port
 import { maskLiterals } from '../../../shared/sql-literals.ts';
 import type { SourceContext } from '../../source.ts';
 import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
-import type { DatabaseConfig } from '../source.ts';
+import type { DatabaseConfig } from '../config.ts';
 import { type CompiledQuery, compileQuery, queryBounds } from './compile.ts';
 import { Refusal } from './dialect.ts';
 import { mysqlDialect } from './mysql-dialect.ts';

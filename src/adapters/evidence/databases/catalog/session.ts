@@ -1,5 +1,6 @@
 // Opens the read-only sessions in which a catalog is read.
 import pg from 'pg';
+import type { CatalogSection } from '../../../../contracts/diagnosis/databases.ts';
 import { createConnection, prepareSession } from '../../../connectors/mysql.ts';
 import { createClient } from '../../../connectors/postgres.ts';
 import type { Attempt, ServerAddress } from '../activity.ts';
@@ -14,6 +15,9 @@ export interface CatalogSession {
   database?: string;
   query(sql: string): Promise<Row[]>;
 }
+
+/** The statement for each section of a summary, in the order in which they are run. */
+export type SummaryQueries = Partial<Record<CatalogSection['type'], string>>;
 
 /** The time that the server gives one statement. */
 export const statementSeconds = 2;
@@ -49,13 +53,17 @@ export async function openPostgres(server: ServerAddress, database: string, { us
   return { database, query, close: () => client.end() };
 }
 
-/** Lists the databases that the user may connect to, the busiest first. Those that servers come with are last. */
+/**
+ * Lists the databases that the user may connect to, the busiest first. Those that servers come with are last, and one
+ * client of the maintenance database is probably an exporter of metrics.
+ */
 export async function listDatabases({ query }: CatalogSession): Promise<string[]> {
   const rows = await query(`
-    SELECT d.datname FROM pg_database d JOIN pg_stat_database ON datid = d.oid
-    WHERE datallowconn AND NOT datistemplate AND has_database_privilege(d.oid, 'CONNECT')
-    ORDER BY numbackends > (d.datname = current_database())::int DESC, d.datname IN ('postgres', 'rdsadmin'),
-      numbackends DESC, xact_commit DESC LIMIT 50`);
+    SELECT datname FROM (
+      SELECT datname, pg_stat_get_db_xact_commit(oid) AS commits, (SELECT count(*) FROM pg_stat_activity
+        WHERE datid = d.oid AND backend_type = 'client backend' AND application_name <> 'mendgate') AS clients
+      FROM pg_database d WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT')) AS databases
+    ORDER BY datname = 'rdsadmin', datname = 'postgres' AND clients < 2, clients DESC, commits DESC LIMIT 50`);
   return rows.flatMap(([name]) => name ?? []);
 }
 

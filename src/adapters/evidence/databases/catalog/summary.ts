@@ -5,7 +5,7 @@ import type { CatalogSection, CatalogSummary } from '../../../../contracts/diagn
 import type { CatalogSummaryQuery } from '../../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../../source.ts';
 import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
-import type { DatabaseConfig } from '../source.ts';
+import type { DatabaseConfig } from '../config.ts';
 import { buildMysqlQueries } from './mysql-summary.ts';
 import { buildDatabaseQueries, jobQueries, serverQueries } from './postgres-summary.ts';
 import {
@@ -18,10 +18,8 @@ import {
   missingViews,
   openMysql,
   openPostgres,
+  type SummaryQueries,
 } from './session.ts';
-
-/** The statement for each section, in the order in which they are run. */
-export type SummaryQueries = Partial<Record<CatalogSection['type'], string>>;
 
 const maxEntries = 5;
 const maxCount = 100;
