@@ -15,6 +15,10 @@ export const LlmTask = z.enum([
 ]);
 export type LlmTask = z.infer<typeof LlmTask>;
 
+/** The task of a stored call. An earlier release also made calls for the summary of an incident. */
+export const RecordedTask = z.enum([...LlmTask.options, 'summary']);
+export type RecordedTask = z.infer<typeof RecordedTask>;
+
 /** A system prompt. `planning` follows `investigation` and says how to report findings and fixes. */
 export const PromptName = z.enum([...LlmTask.options, 'planning']);
 export type PromptName = z.infer<typeof PromptName>;
@@ -89,7 +93,7 @@ export const LlmCall = z.object({
   tenant: z.string(),
   incident: z.string(),
   at: Instant,
-  task: LlmTask,
+  task: RecordedTask,
   tier: LlmTier,
   model: z.string(),
   temperature: z.number().optional(),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
-import { LlmTask, ToolUse } from './call.ts';
+import { RecordedTask, ToolUse } from './call.ts';
 import { AgentStatus, AgentStep, Observation } from './investigation.ts';
 
 /** The time that an entry took to produce. Time between attempts does not count toward an agent's limit. */
@@ -24,7 +24,7 @@ export const ConversationEntry = z.discriminatedUnion('type', [
     seconds,
     id: z.string(),
     at: Instant,
-    task: LlmTask,
+    task: RecordedTask,
     input: z.string(),
     /** The evidence that is new. `unchanged` has the IDs of the rest, which came with earlier messages. */
     observations: z.array(Observation),

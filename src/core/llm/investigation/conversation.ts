@@ -1,5 +1,5 @@
 import type { Instant } from '../../../contracts/common/time.ts';
-import type { LlmTask } from '../../../contracts/llm/call.ts';
+import type { RecordedTask } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry, ConversationParent } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
@@ -70,7 +70,7 @@ export async function loadInherited(
 export interface AgentProgress {
   conversation: string;
   /** The task and time of the first message. */
-  task: LlmTask;
+  task: RecordedTask;
   startedAt: Instant;
   /** The status of the latest message. It stays `running` or `waiting` if no attempt continues the conversation. */
   status: AgentStatus | 'running' | 'waiting';
