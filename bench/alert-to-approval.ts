@@ -16,6 +16,7 @@ import { pollUntil } from './support/process.ts';
 import { deliver, root, withServer } from './support/server.ts';
 
 const runs = 5;
+const pollIntervalMs = 3000;
 const { groupWaitSeconds } = readLayerConfig(join(root, 'layers', 'default-config')).workflow;
 
 /** An audit entry has the time at which its step started, so each stage ends at the entry of the next step. */
@@ -83,12 +84,12 @@ async function measure(id: string, name: string, deployment: Deployment): Promis
   const samples: number[][] = [];
   for (const namespace of namespaces) samples.push(await measureStages(deployment, namespace));
   const [cold = [], ...warm] = samples;
-  const getTotal = (durations: number[]) => durations.reduce((sum, ms) => sum + ms, groupWaitSeconds * 1000);
+  const getTotal = (durations: number[]) => durations.reduce((sum, ms) => sum + ms, 0);
   const summarize = (part: string, description: string, values: number[], notes: string[] = []) =>
     createMeasurement({ id: `approval-${id}-${part}`, description, unit: 'ms', values, load, notes });
   return [
     summarize('total', `${name}: alert to approval request`, warm.map(getTotal), [
-      `the total is the sum of the stages and the group wait of ${groupWaitSeconds} s`,
+      'the total is the sum of the stages',
       `the first alert after the start took ${getTotal(cold)} ms`,
     ]),
     ...stages.map((stage, index) =>
@@ -106,7 +107,7 @@ async function measureStages({ sendAlert, get }: Deployment, namespace: string):
   const sentAt = Date.now();
   await sendAlert(namespace);
   // Requests compete with the workflow for CPU time, so few are sent.
-  await wait(groupWaitSeconds * 1000);
+  await wait(pollIntervalMs);
   async function readEndTimes(): Promise<number[]> {
     const { items } = await get<ListResponse<Incident>>('/api/v1/incidents');
     const incident = items.find((item) => item.namespace === namespace);
@@ -119,7 +120,7 @@ async function measureStages({ sendAlert, get }: Deployment, namespace: string):
   }
   const ends = await pollUntil(`the notification for ${namespace}`, readEndTimes, {
     timeoutMs: 120_000,
-    intervalMs: 3000,
+    intervalMs: pollIntervalMs,
   });
-  return ends.map((end, index) => end - (ends[index - 1] ?? sentAt + groupWaitSeconds * 1000));
+  return ends.map((end, index) => end - (ends[index - 1] ?? sentAt));
 }

@@ -12,7 +12,7 @@ import {
 import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
 import type { SlackRecipient, SlackReply } from '../../contracts/channels/slack.ts';
 import { truncateText } from '../../contracts/common/text.ts';
-import { type Instant, toMillis } from '../../contracts/common/time.ts';
+import { type Instant, secondsBetween, toMillis } from '../../contracts/common/time.ts';
 import { formatWrittenTime, splitTimes, type WrittenTime } from '../../contracts/common/time-zone.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
 import { fetchWithSizeLimit } from '../shared/http.ts';
@@ -130,31 +130,67 @@ function renderBlocks(message: ChannelMessage): KnownBlock[] {
   return elements.length > 0 ? [...blocks, { type: 'actions', elements }] : blocks;
 }
 
-/** Posts to the incident's thread, which its first message starts. A request's message is edited in place. */
+/** An edit notifies nobody, so a result that takes longer than this is posted as a reply. */
+const maxReplacementSeconds = 300;
+
+const renderContent = (channel: string, message: ChannelMessage) => ({
+  channel,
+  text: escapeText(formatSummary(message)),
+  blocks: renderBlocks(message),
+  parse: 'none' as const,
+});
+
+/** Returns false if Slack refuses the edit, as it does for a message that was deleted. */
+const tryEdit = ({ chat }: WebClient, channel: string, ts: string, message: ChannelMessage): Promise<boolean> =>
+  chat.update({ ...renderContent(channel, message), ts }).then(
+    () => true,
+    (error) => (error instanceof WebAPIPlatformError && messageErrors.test(error.data.error) ? false : rethrow(error)),
+  );
+
+/**
+ * Posts to the incident's thread, which its first message starts. A request's message is edited in place. So is a first
+ * message with the rules' finding, which the result of the investigation replaces.
+ */
 export const sendToSlack: Driver<'slack'> = async ({ spec, token, message, refs }) => {
-  if (!isForChat(message)) return undefined;
-  const { chat } = createClient(token);
+  const { event, at, approval } = message;
+  const client = createClient(token);
   const channel = spec.conversation;
-  const content = {
-    channel,
-    text: escapeText(formatSummary(message)),
-    blocks: renderBlocks(message),
-    parse: 'none' as const,
-  };
-  const requestKey = message.approval && `${channel}/${message.approval.name}`;
+  const root = refs[channel];
+  const [findingKey, escalationKey] = [`${channel}/finding-at`, `${channel}/escalation`];
+  const requestKey = approval && `${channel}/${approval.name}`;
+  const remember = (ts: string) => ({
+    [channel]: root ?? ts,
+    ...(event !== 'answer' && { [findingKey]: event === 'investigating' ? at : '' }),
+    ...(event === 'escalated' && { [escalationKey]: ts }),
+    ...(requestKey && { [requestKey]: ts }),
+  });
+  if (event === 'investigating' && root) return undefined;
+
+  const findingAt = refs[findingKey];
+  if (root && findingAt && event !== 'answer') {
+    const isLate = event !== 'incident_updated' && secondsBetween(findingAt, at) > maxReplacementSeconds;
+    const { approval: _, change: __, ...headline } = message;
+    const isEdited = await tryEdit(client, channel, root, isLate ? { ...headline, facts: [] } : message);
+    if (event === 'incident_updated') return {};
+    if (isEdited && !isLate) return remember(root);
+  }
+  if (!isForChat(message)) return undefined;
+  const escalation = message.isUpdate && refs[escalationKey];
+  if (escalation && (await tryEdit(client, channel, escalation, message))) return {};
+
+  const content = renderContent(channel, message);
   const existing = requestKey && refs[requestKey];
   if (existing) {
-    await chat.update({ ...content, ts: existing }).catch(rethrow);
+    await client.chat.update({ ...content, ts: existing }).catch(rethrow);
     return {};
   }
-  const root = refs[channel];
   const post = { ...content, mrkdwn: false, unfurl_links: false, unfurl_media: false };
   // A reply notifies only those who follow the thread, so what needs attention also goes to the channel.
-  const isBroadcast = message.event !== 'answer' && (!message.isFollowUp || message.incident?.needsDecision === true);
-  const { ts = '' } = await chat
+  const isBroadcast = event !== 'answer' && (!message.isFollowUp || message.incident?.needsDecision === true);
+  const { ts = '' } = await client.chat
     .postMessage(root ? { ...post, thread_ts: root, reply_broadcast: isBroadcast } : post)
     .catch(rethrow);
-  return { [channel]: root ?? ts, ...(requestKey && { [requestKey]: ts }) };
+  return remember(ts);
 };
 
 /** Posts an ephemeral message. No API can read it back, so only its recipient learns the code in it. */

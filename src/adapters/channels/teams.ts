@@ -38,7 +38,7 @@ function renderCard(message: ChannelMessage) {
 export const sendToTeams: Driver<'teams'> = async ({ token, message }) => {
   const { event, approval } = message;
   const hasStaleCommand = approval?.hasUserSteps && approval.status !== 'pending' && approval.status !== 'info_needed';
-  if (!isForChat(message) || (event === 'approval_updated' && !hasStaleCommand)) return undefined;
+  if (!isForChat(message) || message.isUpdate || (event === 'approval_updated' && !hasStaleCommand)) return undefined;
   const attachment = {
     contentType: 'application/vnd.microsoft.card.adaptive',
     contentUrl: null,

@@ -63,6 +63,9 @@ nameSchema({ ChannelSpec }, 'Where notifications go, and which ones.');
 /** Returns the type of credential that a type of channel needs. */
 export const getCredentialType = (type: ChannelType): CredentialType => (type === 'slack' ? 'slack' : 'token');
 
+/** Whether a channel can change a message that it has posted. */
+export const canEditMessages = ({ type }: ChannelSpec): boolean => type === 'slack';
+
 export const Channel = z.strictObject({ tenant: z.string(), name: Name, spec: ChannelSpec });
 export type Channel = z.infer<typeof Channel>;
 nameSchema({ Channel }, 'A named destination for notifications.');

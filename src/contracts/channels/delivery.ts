@@ -8,7 +8,7 @@ import { ChannelEvent } from './channel.ts';
 /** Something that happened to an incident. Its message is built from the stored state when it is sent. */
 export const Notification = z.strictObject({
   id: z.string(),
-  event: z.enum([...ChannelEvent.options, 'approval_updated', 'incident_updated', 'answer']),
+  event: z.enum([...ChannelEvent.options, 'investigating', 'approval_updated', 'incident_updated', 'answer']),
   at: Instant,
   text: z.string().optional(),
   approvalRequest: z.string().optional(),
@@ -17,6 +17,8 @@ export const Notification = z.strictObject({
   question: z.string().optional(),
   /** Set if the channel gets it only because it already knows of the incident. It then pages nobody. */
   isFollowUp: z.boolean().optional(),
+  /** Set if it restates an escalation that the channel has received. Chat then gets no further message. */
+  isUpdate: z.literal(true).optional(),
 });
 export type Notification = z.infer<typeof Notification>;
 
@@ -61,6 +63,7 @@ export interface ChannelMessage {
   event: Notification['event'] | 'test';
   at: Instant;
   isFollowUp: boolean;
+  isUpdate?: true;
   /** What the message is about, such as "Approval needed". Absent in an answer and in a test message. */
   heading?: string;
   title: string;

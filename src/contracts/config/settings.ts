@@ -16,7 +16,7 @@ import { LlmSettings, Prompts } from './llm.ts';
 
 /** Workflow timeouts and limits. Durations that a state machine waits for must be whole seconds. */
 export const WorkflowSettings = z.strictObject({
-  /** How long a new incident collects related alerts before it is investigated. */
+  /** How long a new incident collects related alerts. It delays an unattended run, and the model in a storm. */
   groupWaitSeconds: z.int().min(0).max(3600),
   /** How long a repeated alert counts as a duplicate. */
   dedupeSeconds: z.number().min(1).max(604800),

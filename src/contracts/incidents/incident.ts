@@ -110,6 +110,8 @@ export const Incident = z.strictObject({
   hasGuessedAlerts: z.literal(true).optional(),
   /** Set when an alert is added during the investigation, which may make the diagnosis stale. */
   dirty: z.boolean(),
+  /** Set when an alert joins within the group wait. It leaves a plan as it is, but an incident without one is investigated again. */
+  hasGroupedAlerts: z.literal(true).optional(),
   /** Incremented when an alert is added or fires again. A plan created at a lower revision may be stale. */
   alertRevision: z.int().optional(),
   triage: Triage.optional(),
@@ -120,7 +122,15 @@ export const Incident = z.strictObject({
   /** Set while the triage is waiting for a user's review. */
   review: z.strictObject({ expiresAt: Instant.optional() }).optional(),
   /** The current investigation, from the second one on. The first execution is named after the incident. */
-  investigation: z.strictObject({ number: z.int(), execution: z.string(), startedAt: Instant }).optional(),
+  investigation: z
+    .strictObject({
+      number: z.int(),
+      execution: z.string(),
+      startedAt: Instant,
+      /** Set if it only repeats the first one, with all that has arrived during the group wait. */
+      isForGroup: z.literal(true).optional(),
+    })
+    .optional(),
   /** When the problem returned, after a recovery or by a rollback. Alerts that resolved before then do not end the incident. */
   recurredAt: Instant.optional(),
   /**

@@ -145,6 +145,8 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     audience: z.enum(['approvers', 'participants', 'assignee']),
     /** Limits the audience to these users. */
     users: z.array(z.string()).optional(),
+    /** Set if it only updates an escalation that was announced before. */
+    isUpdate: z.literal(true).optional(),
     /** Channels that receive it regardless of their routing. */
     channels: z.array(z.string()).optional(),
     /** Limits the audience to the users whose vote this request is waiting for. */

@@ -33,6 +33,8 @@ export interface RoutedAlerts {
   stored: Stored<Incident> | undefined;
   key: string;
   correlation: Stored<CorrelationKey> | undefined;
+  /** Set if the key's own incident has just been merged into this one. */
+  isKeyMerged: boolean;
   changes: AlertChange[];
 }
 
@@ -55,7 +57,10 @@ export async function routeAlerts(
   const distinct = batch.filter((alert) => batch.find(({ hash }) => hash === alert.hash) === alert);
   const states = await Promise.all(distinct.map((alert) => loadAlertState(store, context, alert, loadIncident)));
   const correlation = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hashJson(key)));
-  const owner = correlation && (await loadIncident(correlation.value.incident))?.value;
+  const opened = correlation && (await loadIncident(correlation.value.incident))?.value;
+  // Otherwise, every further alert of an outage would open an incident that is merged at once.
+  const target = opened && isInGroupWait(context, opened) ? opened.mergedInto : undefined;
+  const owner = target === undefined ? opened : (await loadIncident(target))?.value;
   const isJoinable = owner !== undefined && acceptsNewAlerts(context, owner, correlation?.value.until ?? '');
   // An alert that returns together with new ones is part of their outage.
   const hasNewAlert = states.some((state) => classifyAlert(context, state) === 'joined');
@@ -76,10 +81,20 @@ export async function routeAlerts(
   });
   const incident = all[0]?.incident ?? destination;
   const changes = all.filter((change) => change.incident === incident);
-  return { incident, stored: await loadIncident(incident), key, correlation, changes };
+  return {
+    incident,
+    stored: await loadIncident(incident),
+    key,
+    correlation,
+    isKeyMerged: incident === target,
+    changes,
+  };
 }
 
 const isNewAlert = (result: IngestResult): boolean => result === 'opened' || result === 'joined';
+
+const isInGroupWait = ({ delivery, user }: IngestContext, { groupWaitEndsAt = '' }: Incident): boolean =>
+  user === undefined && delivery.receivedAt < groupWaitEndsAt;
 
 /** A correlation key does not expire while its incident is in progress, only after escalation. */
 function acceptsNewAlerts(context: IngestContext, incident: Incident, until: string): boolean {

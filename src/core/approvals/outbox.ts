@@ -1,3 +1,5 @@
+import type { Severity } from '../../contracts/alerts/alert.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
@@ -43,6 +45,26 @@ export async function requeueApprovalEmails(store: Store, request: ApprovalRef, 
     await loadItem(store, schemas.outbox, key),
     buildNotificationRow(request, now),
   );
+}
+
+/** An alert's transaction has room for the writes of this many requests. */
+const maxRequeued = 3;
+
+/** Builds the writes that give an incident's open requests a severity, and send them to the channels that it adds. */
+export async function requeueWithSeverity(
+  store: Store,
+  { tenant, id }: Incident,
+  severity: Severity,
+  now: string,
+): Promise<Write[]> {
+  const requests = await loadItems(store, anyRequest, incidentPartition(tenant, id), prefixes.approvalRequest);
+  const writes: Write[] = [];
+  for (const stored of requests.filter(({ value }) => isOpen(value)).slice(0, maxRequeued))
+    writes.push(
+      updateItem(anyRequest, stored, { ...stored.value, severity }),
+      await requeueApprovalEmails(store, stored.value, now),
+    );
+  return writes;
 }
 
 /**

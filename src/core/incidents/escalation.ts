@@ -29,7 +29,8 @@ type Notified = NonNullable<Incident['notified']>;
 
 /**
  * Writes a stored or new incident as `escalated`, together with the notification and the audit entry. Only this
- * file sets that status. Channels get every escalation. Email leaves out one that only repeats the last.
+ * file sets that status. Email leaves out an escalation that only repeats the last, and channels do not. But the alerts of one
+ * group wait are announced once, so that their second investigation only updates what was sent.
  */
 export function buildEscalation(
   target: Stored<Incident> | NewIncident,
@@ -41,7 +42,9 @@ export function buildEscalation(
   const status = 'escalated';
   const notified = { reason, severity: triage?.severity ?? severity };
   const hadPlan = outcome !== undefined && outcome !== 'refused';
-  const isNew = hadPlan || !isRepeat(incident.notified, notified);
+  const isChanged = hadPlan || !isRepeat(incident.notified, notified);
+  const isUpdate = isSecondForGroup(incident);
+  const isNew = isChanged && !isUpdate;
   const next: Incident = {
     ...incident,
     status,
@@ -60,6 +63,7 @@ export function buildEscalation(
     event: status,
     audience: 'approvers',
     ...(!isNew && { users: [] }),
+    ...(isUpdate && { isUpdate }),
     ...(incident.flapping && { message: flappingNotice }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });
@@ -67,10 +71,17 @@ export function buildEscalation(
     writes: [
       upsertItem(schemas.incident, keys.incident(tenant, id), stored, next),
       ...(stored ? [] : [createMarker(next, at)]),
-      ...(isSilent ? [] : [announcement]),
+      ...(isSilent || (isUpdate && !isChanged) ? [] : [announcement]),
     ],
     log: waitEndsAt ? [] : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
   };
+}
+
+/** Whether the second investigation of a group of alerts ends without a plan, after the first one was escalated. */
+function isSecondForGroup(incident: Incident | NewIncident): boolean {
+  const { investigation, notified, remediations } = incident;
+  const isEnding = 'status' in incident && incident.status === 'open' && remediations.length === 0;
+  return isEnding && investigation?.isForGroup === true && (notified?.reason ?? noActionReason) !== noActionReason;
 }
 
 const createMarker = ({ tenant, id }: Incident, since: string): Write =>

@@ -1,4 +1,5 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
@@ -24,6 +25,7 @@ import {
   takeAlertBatch,
 } from '../alerts/incoming.ts';
 import { suppressAlerts } from '../alerts/suppression.ts';
+import { requeueWithSeverity } from '../approvals/outbox.ts';
 import { listProjects } from '../platform/access/tenancy/projects.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -34,6 +36,7 @@ import { queueReconciliation } from '../platform/store/outbox.ts';
 import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { forgetEscalationReason } from './escalation.ts';
 import { raiseSeverity } from './merge.ts';
+import { getGroupWaitSeconds } from './status.ts';
 import { queueInvestigation } from './transitions.ts';
 
 /** What became of one alert. `ordinal` is its position in the delivery. */
@@ -98,7 +101,7 @@ function ingestBatch(store: Store, context: IngestContext, key: string, batch: I
     const routed = await routeAlerts(store, context, key, batch);
     const { incident, stored, changes } = routed;
     const { writes, log } = stored
-      ? await buildIncidentUpdate(store, context, stored, changes)
+      ? await buildIncidentUpdate(store, context, stored, routed)
       : await buildNewIncident(store, context, routed);
     for (const change of changes) writes.push(...(await buildAlertWrites(context, change)));
     return {
@@ -120,33 +123,49 @@ async function buildIncidentUpdate(
   store: Store,
   { now, user, delivery }: IngestContext,
   stored: Stored<Incident>,
-  changes: readonly AlertChange[],
+  { changes, isKeyMerged }: RoutedAlerts,
 ): Promise<IncidentChange> {
   const joined = count(changes, 'joined');
   const resolved = count(changes, 'resolved');
   const refired = changes.filter(({ result }) => result === 'refired');
   const hasNewAlerts = joined + refired.length > 0;
   if (!hasNewAlerts && resolved === 0) return { writes: [], log: [] };
+  const { triage, triagedAlerts } = stored.value;
   const noLongerResolved = refired.filter(({ record }) => record?.value.resolvedAt !== undefined).length;
+  // The merge has shown that the alerts of this key have the incident's cause.
+  const isNews = refired.length > 0 || (joined > 0 && !isKeyMerged);
+  const isGrouped = user === undefined && isGrouping(stored.value, now);
   const next: Incident = {
-    ...(hasNewAlerts ? markDirty(stored.value) : stored.value),
-    ...(hasNewAlerts && { lastAlertAt: now, resolution: undefined }),
+    ...stored.value,
+    ...(isNews && (isGrouped ? { hasGroupedAlerts: true } : { ...markDirty(stored.value), lastAlertAt: now })),
+    ...(hasNewAlerts && { resolution: undefined }),
     ...(refired.some(isNewFiring) && !stored.value.flapping && forgetEscalationReason(stored.value)),
     ...(user !== undefined && { hasUserAlerts: true }),
     ...markGuessedAlerts(changes),
     triage: updateSeverity(stored.value, changes),
     alerts: stored.value.alerts + joined,
+    ...((isGrouped || !isNews) && triagedAlerts !== undefined && { triagedAlerts: triagedAlerts + joined }),
     resolvedAlerts: (stored.value.resolvedAlerts ?? 0) + resolved - noLongerResolved,
     updatedAt: now,
   };
   const writes = [updateItem(schemas.incident, stored, next)];
+  if ((isGrouped || !isNews) && next.triage && next.triage.severity !== triage?.severity)
+    writes.push(...(await requeueWithSeverity(store, next, next.triage.severity, now)));
   // An alert that was still in the queue when the incident recovered is not a recurrence, unless it had resolved.
   const isRecurrence =
     isHealthyAgain(next.status) && (delivery.receivedAt >= (next.closedAt ?? now) || noLongerResolved > 0);
   const isIdle = next.status === 'escalated' || next.status === 'closed' || isRecurrence;
-  if (!hasFiringAlerts(next) || (hasNewAlerts && isIdle))
+  if (!hasFiringAlerts(next) || (isNews && isIdle))
     writes.push(await queueReconciliation(store, { tenant: next.tenant, incident: next.id, now }));
   return { writes, log: [] };
+}
+
+/** Whether an alert only joins those that opened the incident, so that it does not make a diagnosis or a plan stale. */
+function isGrouping(incident: Incident, now: Instant): boolean {
+  const { status, remediations } = incident;
+  const isUndecided =
+    status === 'open' || status === 'waiting' || (status === 'escalated' && remediations.length === 0);
+  return isUndecided && getGroupWaitSeconds(incident, now) > 0;
 }
 
 /** Triage may not run again before a plan does, and policy must see the severity of the alerts that came since. */
@@ -184,6 +203,8 @@ async function buildNewIncident(store: Store, context: IngestContext, routed: Ro
     cluster,
     project: context.project ?? findOwningProject(projects, { cluster, namespace: alert.namespace }),
     openedAt: now,
+    ...(user === undefined &&
+      workflow.groupWaitSeconds > 0 && { groupWaitEndsAt: addSeconds(now, workflow.groupWaitSeconds) }),
     updatedAt: now,
     alerts: 1 + count(changes, 'joined'),
     dirty: false,
@@ -194,7 +215,7 @@ async function buildNewIncident(store: Store, context: IngestContext, routed: Ro
     buildCorrelationWrite(context, routed),
     createItem(schemas.incident, keys.incident(tenant, id), incident),
     createItem(schemas.active, keys.active(tenant, id), { tenant, incident: id, since: now }),
-    queueInvestigation(incident, user === undefined ? workflow.groupWaitSeconds : 0),
+    queueInvestigation(incident),
   ];
   return { writes, log: [] };
 }

@@ -21,7 +21,7 @@ import { type FlapState, hasNewAlerts, isExpectedBack, isFlapping, judgeReturns 
 import { findOtherOutage } from './other-faults.ts';
 import { claimReturnCheck } from './rediagnosis/schedule.ts';
 import { claimResolutionCheck, describeClosing, getResolutionTime, needsOwnReading } from './resolution.ts';
-import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
+import { getGroupWaitSeconds, isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
   buildEnding,
@@ -96,7 +96,12 @@ async function reconcile(ports: ReconcilePorts, scope: Scope, confirmedRevision?
     const { now, incident } = state;
     const resolvedAt = getResolutionTime(state.alerts, now);
     const isConfirmed = confirmedRevision === (incident.alertRevision ?? 0);
-    if (next === 'close' && !isConfirmed && (await needsOwnReading(store, incident, resolvedAt, now))) {
+    if (
+      next === 'close' &&
+      !isConfirmed &&
+      !wasBrief(state) &&
+      (await needsOwnReading(store, incident, resolvedAt, now))
+    ) {
       const claim = claimResolutionCheck(current, resolvedAt, now);
       return { output: { next: 'later', ...(claim && { checkSince: resolvedAt }) }, writes: claim ? [claim] : [] };
     }
@@ -230,6 +235,7 @@ function decide(state: State): NextStep {
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
   const { status, closedAs, closedAt = now, dirty } = incident;
+  if (needsGroupInvestigation(incident)) return 'investigate';
   const hasReturned = alerts.some(({ returns }) => (returns?.at(-1)?.at ?? '') > closedAt);
   const isIdle = status === 'escalated' || isHealthyAgain(status) || closedAs !== undefined || hasReturned;
   if (!dirty || !isIdle) return 'none';
@@ -238,6 +244,18 @@ function decide(state: State): NextStep {
   if (returns === undefined && isPaused(state)) return 'none';
   return awaitsDisturbedFix(state) ? 'later' : 'investigate';
 }
+
+/** Whether the first investigation has ended without a plan, and has missed only alerts of the group wait. */
+function needsGroupInvestigation(incident: Incident): boolean {
+  const { status, investigation, remediations, dirty, hasGroupedAlerts, lastAlertAt = '', groupWaitEndsAt } = incident;
+  if (status !== 'escalated' || investigation !== undefined || remediations.length > 0) return false;
+  return (dirty || hasGroupedAlerts === true) && groupWaitEndsAt !== undefined && lastAlertAt < groupWaitEndsAt;
+}
+
+/** Whether all alerts have resolved within the group wait, and no fix has run. They are then believed at once. */
+const wasBrief = ({ incident: { groupWaitEndsAt = '' }, alerts, remediations, now }: State): boolean =>
+  remediations.every(({ outcome }) => ['pending', 'refused', 'rejected', 'withdrawn'].includes(outcome)) &&
+  getResolutionTime(alerts, now) < groupWaitEndsAt;
 
 /**
  * Whether a fix is being measured through a disturbance, which raises alerts too, or through an outage of a source while
@@ -272,6 +290,7 @@ function decideResolved(state: State): NextStep {
   const { incident, alerts, verifications, flapping, now } = state;
   if (hasEnded(incident.status) || state.hasUnfinishedFix || state.isHandedOver) return 'none';
   if (alerts.every(({ resolvedAt = now }) => resolvedAt <= (incident.recurredAt ?? ''))) return 'none';
+  if (wasBrief(state)) return 'close';
   // An alert also resolves when its pod is replaced or its metric disappears.
   if (verifications.some((item) => isRechecked(item, now))) return 'later';
   if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';
@@ -320,6 +339,16 @@ const returnReasons = {
 
 async function investigateAgain(store: Store, stored: Stored<Incident>, state: State): Promise<Transition> {
   const { incident, workflow, now } = state;
+  const origin = fromStep('deliver-outbox', now);
+  if (needsGroupInvestigation(incident)) {
+    const waitSeconds = getGroupWaitSeconds(incident, now);
+    return buildReinvestigation(
+      store,
+      stored,
+      { reason: 'more alerts arrived', waitSeconds, isForGroup: true },
+      origin,
+    );
+  }
   const { flapping, refiredAt = [] } = stored.value;
   const returns = judgeReturns(state);
   const backoff = Math.min((incident.investigation?.number ?? 0) * backoffStepSeconds, maxBackoffSeconds);
@@ -334,5 +363,5 @@ async function investigateAgain(store: Store, stored: Stored<Incident>, state: S
   });
   const usual = hasNewAlerts(incident) ? 'a new alert arrived' : 'an alert fired again';
   const reason = returns === 'stayed' || returns === 'due' ? returnReasons[returns] : usual;
-  return buildReinvestigation(store, changed, { reason, waitSeconds }, fromStep('deliver-outbox', now));
+  return buildReinvestigation(store, changed, { reason, waitSeconds }, origin);
 }

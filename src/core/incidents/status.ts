@@ -78,6 +78,15 @@ const maxHiddenSeconds = 1800;
 export const isLikelyToRefire = ({ flapping, recurredAt }: Incident, resolvedAt: Instant): boolean =>
   flapping === true || (recurredAt !== undefined && secondsBetween(recurredAt, resolvedAt) < maxHiddenSeconds);
 
+/** The clocks of two functions can differ by this much. */
+const maxSkewSeconds = 5;
+
+/** Returns the rest of an incident's group wait, in whole seconds. It is over if the clock has been set back. */
+export function getGroupWaitSeconds({ openedAt, groupWaitEndsAt }: Incident, now: Instant): number {
+  if (groupWaitEndsAt === undefined || secondsBetween(now, openedAt) > maxSkewSeconds) return 0;
+  return Math.max(0, Math.ceil(secondsBetween(now, groupWaitEndsAt)));
+}
+
 /** Evidence is not refreshed for older incidents, so that a continuous alert storm cannot delay planning forever. */
 const maxRefreshAgeSeconds = 300;
 

@@ -212,6 +212,7 @@ export async function buildEnding(
     notified: undefined,
     closedAt: ending.closedAt ?? at,
     dirty: false,
+    hasGroupedAlerts: undefined,
     flapping: undefined,
     refiredAt: undefined,
     waitEndsAt: undefined,
@@ -260,6 +261,7 @@ export async function buildClosing(
 type Restart = {
   reason: string;
   waitSeconds?: number;
+  isForGroup?: true;
   input?: Record<string, Json>;
   bandOverride?: Incident['bandOverride'];
 };
@@ -281,7 +283,7 @@ export async function buildReinvestigation(
 export async function buildNextInvestigation(
   store: Store,
   stored: Stored<Incident>,
-  { reason, waitSeconds = 0, input = {}, bandOverride }: Restart,
+  { reason, waitSeconds = 0, isForGroup, input = {}, bandOverride }: Restart,
   origin: Origin,
 ): Promise<Transition> {
   refuseIfErased(stored.value);
@@ -293,7 +295,7 @@ export async function buildNextInvestigation(
     ...stored.value,
     status: 'open',
     reason: `being investigated again: ${reason}`,
-    investigation: { number, execution, startedAt: addSeconds(at, waitSeconds) },
+    investigation: { number, execution, startedAt: addSeconds(at, waitSeconds), isForGroup },
     remediations: [],
     ...(origin.actor.kind === 'user' && { restartedAt: at }),
     // Rules out a shared cluster read from before this moment.
@@ -322,7 +324,7 @@ export async function buildNextInvestigation(
 /** Builds the outbox row that starts the incident's current investigation. */
 export function queueInvestigation(
   { tenant, id: incident, investigation, updatedAt: at }: Incident,
-  groupWaitSeconds: number,
+  groupWaitSeconds = 0,
   input: Record<string, Json> = {},
 ): Write {
   const name = investigation?.execution ?? incident;

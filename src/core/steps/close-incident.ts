@@ -16,9 +16,9 @@ export const closeIncident = defineStep({
     const receipt = getStepIdempotencyKey('close-incident', input);
     return commit<{ branch: 'closed' | 'untriaged' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
-      const { dirty, flapping, reason, triage } = stored.value;
+      const { dirty, hasGroupedAlerts, flapping, reason, triage } = stored.value;
       // A new alert joined and must be investigated first.
-      if (dirty) return { output: { branch: 'untriaged' } };
+      if (dirty || hasGroupedAlerts) return { output: { branch: 'untriaged' } };
       const output = { branch: 'closed' } as const;
       if (flapping && triage?.actionable) {
         const escalation = await buildEnding(

@@ -67,7 +67,7 @@ async function startWorkflow({ store, workflows, knowledgeJobs }: Ports, row: Ro
   const result = await workflows.start(machine, name, input);
   // Ignore a conflict: another worker may have deleted the row.
   await store.write([deleteItem(row)]);
-  // The search index can start during the group wait. Without this, an investigation may only lack citations.
+  // The search index can start while evidence is collected. Without this, an investigation may only lack citations.
   const wake: KnowledgeMessage = { kind: 'wake', tenant };
   if (machine === 'investigation') await knowledgeJobs.send(JSON.stringify(wake)).catch(() => undefined);
   return result;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { Instant } from '../../contracts/common/time.ts';
 import { getKubeContext } from '../../contracts/deployment/clusters.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
@@ -19,17 +20,28 @@ import { storeDiagnosisInput } from '../incidents/evidence-viewer/snapshot.ts';
 import { buildReadingWrites, loadReading, measure, selectQuery } from '../incidents/readings.ts';
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
+import { hasExecutableFix } from '../incidents/relevant-findings.ts';
 import { findRootCauseOwner, findScanOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasMeasuredFailure, hasStaleEvidence } from '../incidents/status.ts';
-import { buildEnding, combine, fromStep, requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
+import { joinStorm } from '../incidents/storm.ts';
+import {
+  buildEnding,
+  buildNextInvestigation,
+  combine,
+  fromStep,
+  requireInvestigatedIncident,
+  type Transition,
+  withChanges,
+} from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
 import { toFindingRecord } from '../planning/suggestions.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
+import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
-import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string() });
@@ -37,7 +49,8 @@ type Input = z.infer<typeof Input>;
 
 /**
  * `stale` means that new alerts joined and evidence must be collected again. `unexplained` means no findings while an
- * alert is firing. `merged` means that another incident handles the root cause.
+ * alert is firing. `merged` means that another investigation handles the root cause: that of another incident, or in a
+ * storm a later one of this incident.
  */
 type DiagnosisOutcome = HealthStatus | 'stale' | 'unexplained' | 'merged';
 
@@ -84,6 +97,7 @@ async function prepareDiagnosis(
     {
       ...located,
       kubeContext: kubeContext === located.cluster ? undefined : kubeContext,
+      hasGroupedAlerts: undefined,
       notExamined: evidence.notExamined,
       isOutsideCluster: isOutsideCluster(located, result) || undefined,
       unrelated: result.unrelated,
@@ -103,6 +117,8 @@ async function prepareDiagnosis(
   );
   const { health, diagnosis } = next;
   const scan = await findScanOwner(store, next, now);
+  const storm = owner ? undefined : await joinStorm(store, next, now);
+  const postponement = await postponeInStorm(store, { ...stored, value: next }, storm?.waitSeconds ?? 0, now);
   // Its alert is not moved, because a user's report never resolves and would keep the other incident open.
   const update = scan.owner
     ? await buildEnding(
@@ -111,11 +127,8 @@ async function prepareDiagnosis(
         { status: 'closed', reason: `incident ${scan.owner.id} is already open for this cause` },
         fromStep('diagnose-incident', now),
       )
-    : combine({
-        writes: [
-          updateItem(schemas.incident, stored, next),
-          ...(await scheduleChecks(store, next, toAnswer(suggested, evidence), evidence.at)),
-        ],
+    : combine(postponement ?? { writes: [updateItem(schemas.incident, stored, next)] }, {
+        writes: await scheduleChecks(store, next, toAnswer(suggested, evidence), evidence.at),
       });
   const findings = buildFindings(input, result.findings, evidence, observed);
   // Related charts go from the demand to what callers notice: latency, and then failures.
@@ -127,11 +140,12 @@ async function prepareDiagnosis(
   const branch =
     health === 'healthy' && (hasFiringAlerts(next) || hasMeasuredFailure(next, now)) ? 'unexplained' : health;
   return {
-    output: { branch: scan.owner ? 'merged' : branch, owner },
+    output: { branch: scan.owner || postponement ? 'merged' : branch, owner },
     writes: [
       ...update.writes,
       ...writes,
       ...scan.writes,
+      ...(storm?.writes ?? []),
       ...findings.map((record) => createItem(schemas.finding, keys.finding(tenant, incident, record.id), record)),
       ...(await buildReadingWrites(store, next, measure(getClusterState(evidence), measures), evidence.at)),
       ...(await buildChangeReportWrites(store, next, evidence)),
@@ -154,6 +168,22 @@ async function prepareDiagnosis(
       ...update.log,
     ],
   };
+}
+
+/**
+ * In a storm, an incident without a fix is diagnosed again after its group wait. A common cause may show by then, and
+ * neither a page nor a request to the model can be taken back.
+ */
+async function postponeInStorm(
+  store: Store,
+  stored: Stored<Incident>,
+  waitSeconds: number,
+  now: Instant,
+): Promise<Transition | undefined> {
+  if (waitSeconds === 0 || stored.value.investigation !== undefined || hasExecutableFix(stored.value)) return undefined;
+  const reason = 'several incidents have opened, and may have one cause';
+  const origin = fromStep('diagnose-incident', now);
+  return buildNextInvestigation(store, stored, { reason, waitSeconds, isForGroup: true }, origin);
 }
 
 /** Returns an incident with its diagnosis, and the health and reason that follow from it. */

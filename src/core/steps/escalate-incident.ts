@@ -41,7 +41,7 @@ export const escalateIncident = defineStep({
       const writes = [buildFollowUpRow('summarize', stored.value, now)];
       if (followUp) writes.push(buildFollowUpRow('index', stored.value, now));
       // A step that fails permanently would fail again, so only the next alert restarts that investigation.
-      if (afterFix || (stored.value.dirty && failure === undefined))
+      if (afterFix || ((stored.value.dirty || stored.value.hasGroupedAlerts) && failure === undefined))
         writes.push(await queueReconciliation(store, input));
       return { output: { status: 'escalated' }, ...combine(ending, { writes }) };
     });

@@ -8,6 +8,7 @@ import { getWaitSeconds, getWatchDelay, planDeadlines } from '../approvals/follo
 import { buildWaitForKey } from '../incidents/key-outage.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { getGroupWaitSeconds } from '../incidents/status.ts';
 import { assertOwnProposal } from '../incidents/unauthorized.ts';
 import { preferHelmCommands } from '../planning/deployers/helm-steps.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
@@ -28,7 +29,7 @@ export type ApprovalStepOutput<V extends string> = {
 const id = 'evaluate-policy';
 const forgedBand = 'the band that was selected for the incident has no valid signature, and is ignored';
 
-/** `continue` means that the plan waits for the signing key, and is then evaluated again. */
+/** `continue` means that the plan waits for the signing key or for the end of the group wait, and is then evaluated again. */
 type Output =
   | ApprovalStepOutput<PolicyDecision['verdict'] | 'ask_again' | 'find_edit'>
   | { branch: 'continue'; waitSeconds: number };
@@ -81,6 +82,13 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
       writes: await buildRemediationUpdate(store, context, now, { outcome: 'withdrawn', reason }),
     };
   }
+  // Until the group wait ends, the alert may resolve, or a further one may change the decision.
+  const groupWaitSeconds = getGroupWaitSeconds(incident, now);
+  if (decision.verdict === 'allow' && groupWaitSeconds > 0)
+    return {
+      output: { branch: 'continue', waitSeconds: groupWaitSeconds },
+      writes: await buildRemediationUpdate(store, context, now, { reason: 'waiting for related alerts' }),
+    };
   const announcement = queueAnnouncement(context.incident.value, context.proposal.value.id, {
     at: now,
     event: 'auto_approved',

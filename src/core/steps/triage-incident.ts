@@ -39,6 +39,7 @@ export const triageIncident = defineStep({
         triage,
         // This triage and the following evidence collection cover all alerts so far.
         dirty: false,
+        hasGroupedAlerts: undefined,
         triagedAlerts: stored.value.alerts,
         updatedAt: now,
         ...(!actionable && { reason: reasons.join('; ') }),

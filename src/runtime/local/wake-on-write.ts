@@ -3,12 +3,12 @@ import { withWebhookCache } from './webhook-cache.ts';
 
 /** Alerts that arrive less than this far apart belong to the same burst. */
 const burstGapMs = 50;
-/** Prevents a continuous stream of alerts from starving the queue consumer. */
-const maxBurstMs = 2_000;
+/** Prevents a continuous stream of alerts from delaying their investigations for longer. */
+const maxBurstMs = 1_000;
 
 /**
  * Detects bursts of incoming alerts. During a burst, enqueuing takes priority over processing, because senders are
- * waiting for responses and processing starts with a group wait anyway.
+ * waiting for responses.
  *
  * @param now - Monotonic clock, in milliseconds.
  */

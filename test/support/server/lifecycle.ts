@@ -20,6 +20,14 @@ export async function startLifecycleServer(options: TestServerOptions = {}) {
     ...server,
     enqueue,
     fire: (labels: Record<string, string>) => enqueue(labels).then(server.drain),
+    /** Opens an incident, and stops before its investigation. */
+    async open(labels: Record<string, string>) {
+      await enqueue(labels);
+      await server.worker
+        .due()
+        .find(({ name }) => name === 'alert')
+        ?.run();
+    },
     resolve: (labels: Record<string, string>) => enqueue(labels, 'resolved').then(server.drain),
     async pass(seconds: number) {
       server.advance(seconds);

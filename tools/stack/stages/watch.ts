@@ -57,8 +57,7 @@ function createExecutionReader(emulator: Emulator, stack: string): () => AsyncGe
       const stateMachineArn = `arn:aws:states:${config.region}:${account}:stateMachine:${machine}`;
       for await (const { executions = [] } of paginateListExecutions({ client }, { stateMachineArn }))
         for (const { executionArn = '', status } of executions) {
-          if (workflow === 'investigation')
-            yield [executionArn, { name, text: `Started ${machine}, which first waits for related alerts.` }];
+          if (workflow === 'investigation') yield [executionArn, { name, text: `Started ${machine}.` }];
           if (status !== 'RUNNING' && status !== 'SUCCEEDED')
             yield [executionArn + status, { name, problem: 'FAILED', text: `${executionArn} ended as ${status}.` }];
         }

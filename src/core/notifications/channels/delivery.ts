@@ -20,7 +20,13 @@ import { keys, prefixes, threadPartition } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { listChannels, loadHealth, recordSuccess, updateHealth } from './channels.ts';
-import { buildMessage, type IncidentSnapshot, loadSnapshot, summarizeIncident } from './message.ts';
+import {
+  buildMessage,
+  type IncidentSnapshot,
+  isBeingInvestigated,
+  loadSnapshot,
+  summarizeIncident,
+} from './message.ts';
 import { queueJob, routeNotification } from './routing.ts';
 
 type DeliveryPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'site' | 'channels' | 'channelJobs'>;
@@ -112,6 +118,9 @@ function digestRequest(request: AnyRequest, { incident }: IncidentSnapshot): str
   return hashJson([status, planHash, approvals, expiresAt, escalationLevel, comments, ...occasional]);
 }
 
+/** The digest of a thread that has only the rules' finding. It is out of date once the investigation has a result. */
+const preliminaryDigest = 'investigating';
+
 function digestIncident(snapshot: IncidentSnapshot): string {
   const { status, isAcknowledged, needsDecision } = summarizeIncident(snapshot);
   return hashJson([hasEnded(status), isAcknowledged, needsDecision]);
@@ -125,6 +134,7 @@ function findUpdate(thread: ChannelThread, snapshot: IncidentSnapshot, at: strin
       request.id in thread.requestDigests && thread.requestDigests[request.id] !== digestRequest(request, snapshot),
   );
   if (changed !== undefined) return { ...common, event: 'approval_updated', approvalRequest: changed.id };
+  if (thread.incidentDigest === preliminaryDigest && isBeingInvestigated(snapshot.incident)) return undefined;
   return thread.incidentDigest === digestIncident(snapshot) ? undefined : { ...common, event: 'incident_updated' };
 }
 
@@ -137,12 +147,13 @@ function selectNext({ pending: [next], requestDigests }: ChannelThread): Notific
 /** Removes a notification from the thread, and remembers the state that it showed. */
 function complete(thread: ChannelThread, notification: Notification, snapshot: IncidentSnapshot): ChannelThread {
   const request = snapshot.requests.find(({ id }) => id === notification.approvalRequest);
+  const incidentDigest = notification.event === 'investigating' ? preliminaryDigest : digestIncident(snapshot);
   return {
     ...thread,
     pending: thread.pending.filter(({ id }) => id !== notification.id),
     attempts: 0,
     requestDigests: { ...thread.requestDigests, ...(request && { [request.id]: digestRequest(request, snapshot) }) },
-    ...(!['approval_updated', 'answer'].includes(notification.event) && { incidentDigest: digestIncident(snapshot) }),
+    ...(!['approval_updated', 'answer'].includes(notification.event) && { incidentDigest }),
   };
 }
 

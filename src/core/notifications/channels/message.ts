@@ -52,6 +52,10 @@ export const getRoutingFacts = ({ project, triage, notified }: Incident) => ({
   severity: triage?.severity ?? notified?.severity ?? 'medium',
 });
 
+/** Whether an incident has neither a plan nor any other result yet. */
+export const isBeingInvestigated = ({ status, remediations }: Incident): boolean =>
+  status === 'open' && remediations.length === 0;
+
 /** Whether a channel is meant for the incidents of a project. */
 export const isInChannelProjects = ({ spec }: Pick<Channel, 'spec'>, project: string | undefined): boolean =>
   spec.projects.length === 0 || spec.projects.some((id) => id === project);
@@ -87,14 +91,14 @@ export async function buildMessage(
   snapshot: IncidentSnapshot,
   notification: Notification,
 ): Promise<ChannelMessage> {
-  const { id, event, at, text, pullRequest, isFollowUp = false } = notification;
+  const { id, event, at, text, pullRequest, isFollowUp = false, isUpdate } = notification;
   const incident = summarizeIncident(snapshot);
   const siteUrl = ports.site.getConfig().url?.replace(/\/$/, '');
   const links = [
     ...(siteUrl ? [{ label: 'Open in Mendgate', url: `${siteUrl}/incidents/${incident.id}` }] : []),
     ...(pullRequest ? [{ label: 'Open the pull request', url: pullRequest }] : []),
   ];
-  const common = { id, event, at, isFollowUp, links, incident };
+  const common = { id, event, at, isFollowUp, ...(isUpdate && { isUpdate }), links, incident };
   if (event === 'answer') {
     const evidence = siteUrl ? [{ label: 'See the evidence', url: `${siteUrl}/incidents/${incident.id}` }] : [];
     return { ...common, links: evidence, ...(await describeAnswer(ports, snapshot.incident, notification)) };
@@ -107,7 +111,9 @@ export async function buildMessage(
   const { entries } = describeIncidentMessage({ ...snapshot, header, overview }, text, ports.clock.now());
   const heading =
     getEventHeading(templates.incident.events, event, overview) ??
-    `Incident ${incidentLabels[getStatusName(snapshot.incident)].name}`;
+    (isBeingInvestigated(snapshot.incident)
+      ? 'Still being investigated'
+      : `Incident ${incidentLabels[getStatusName(snapshot.incident)].name}`);
   return {
     ...common,
     ...describeTitle(heading, header),

@@ -1,5 +1,5 @@
 import { isMoreSevere } from '../../../contracts/alerts/alert.ts';
-import type { Channel } from '../../../contracts/channels/channel.ts';
+import { type Channel, canEditMessages } from '../../../contracts/channels/channel.ts';
 import type { ChannelJob, Notification } from '../../../contracts/channels/delivery.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import type { AuditEntry } from '../../../contracts/incidents/audit-log.ts';
@@ -7,12 +7,13 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { OutboxRow } from '../../../contracts/store/items.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
+import { deriveId } from '../../platform/store/hash.ts';
 import { channelPartition, indexes, threadPartition } from '../../platform/store/keys.ts';
 import { parseList } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { sanitize } from '../sanitize.ts';
 import { listChannels } from './channels.ts';
-import { getRoutingFacts, isInChannelProjects } from './message.ts';
+import { getRoutingFacts, isBeingInvestigated, isInChannelProjects } from './message.ts';
 
 type QueuePorts = Pick<Ports, 'store' | 'channelJobs'>;
 type NotificationRow = Extract<OutboxRow, { kind: 'notify' | 'announce' }>;
@@ -33,6 +34,9 @@ const followUpEvents: readonly Notification['event'][] = [
 const stateChanges =
   /^(approval|alternative|comment|decision|question|plan|steps|triage|investigation|remediation|operation|incident)_/;
 
+/** Without a model, the request or the escalation follows sooner than this, and is then the first message. */
+const findingDelaySeconds = 2;
+
 /** Returns the job's notification as a channel should receive it, or undefined if it should not. */
 export function routeNotification(
   { notification, alsoFor, channels = [] }: ChannelJob,
@@ -42,9 +46,15 @@ export function routeNotification(
   if (notification === undefined || channels.includes(name)) return notification;
   const { severity } = getRoutingFacts(incident);
   const isAbout = (event: Notification['event']) => event === notification.event || event === alsoFor;
-  const isSubscribed = spec.events.some(isAbout);
-  const isInProject = isInChannelProjects({ spec }, incident.project);
-  if (isSubscribed && isInProject && !isMoreSevere(spec.minSeverity, severity)) return notification;
+  const isSelected = isInChannelProjects({ spec }, incident.project) && !isMoreSevere(spec.minSeverity, severity);
+  if (notification.event === 'investigating') {
+    // The result replaces this message, so the channel must want the result whichever it is.
+    const wantsResult = spec.events.includes('approval_requested') && spec.events.includes('escalated');
+    const isFirst = !hasThread && isBeingInvestigated(incident);
+    return isSelected && wantsResult && isFirst && canEditMessages(spec) ? notification : undefined;
+  }
+  if (isSelected && spec.events.some(isAbout))
+    return hasThread ? notification : { ...notification, isUpdate: undefined };
   return hasThread && followUpEvents.some(isAbout) ? { ...notification, isFollowUp: true } : undefined;
 }
 
@@ -63,13 +73,13 @@ function toJob(row: NotificationRow): ChannelJob | undefined {
       notification: { id, at, event: 'approval_requested', approvalRequest: row.approvalRequest },
     };
   if (row.event === 'assigned') return undefined;
-  const { event, alsoFor, message, pullRequest, approvalRequest, channels } = row;
+  const { event, alsoFor, isUpdate, message, pullRequest, approvalRequest, channels } = row;
   return {
     tenant,
     incident,
     alsoFor,
     channels,
-    notification: { id, at, event, text: sanitize(message), pullRequest, approvalRequest },
+    notification: { id, at, event, text: sanitize(message), pullRequest, approvalRequest, isUpdate },
   };
 }
 
@@ -81,8 +91,14 @@ export async function queueForChannels(ports: QueuePorts, row: OutboxRow): Promi
   if (job !== undefined) await queueJob(ports, job);
 }
 
-/** Queues an update of the messages about an incident, if an audit entry may have outdated them. */
-export async function queueChannelUpdate(ports: QueuePorts, { tenant, incident, event }: AuditEntry): Promise<void> {
+/** Queues the first message about an incident if the rules have a finding, and an update of any outdated messages. */
+export async function queueChannelUpdate(ports: QueuePorts, entry: AuditEntry): Promise<void> {
+  const { tenant, incident, event, at, detail } = entry;
+  const hasFinding = event === 'incident_diagnosed' && detail.health === 'unhealthy';
+  if (hasFinding && (await hasItems(ports.store, channelPartition(tenant)))) {
+    const notification = { id: deriveId(incident, 'investigating'), at, event: 'investigating' as const };
+    await queueJob(ports, { tenant, incident, notification }, findingDelaySeconds);
+  }
   if (stateChanges.test(event) && (await hasItems(ports.store, threadPartition(tenant, incident))))
     await queueJob(ports, { tenant, incident });
 }

@@ -24,7 +24,16 @@ export function queueAnnouncement(
     ...content
   }: Pick<
     Announcement,
-    'at' | 'event' | 'alsoFor' | 'audience' | 'users' | 'channels' | 'except' | 'pullRequest' | 'approvalRequest'
+    | 'at'
+    | 'event'
+    | 'alsoFor'
+    | 'isUpdate'
+    | 'audience'
+    | 'users'
+    | 'channels'
+    | 'except'
+    | 'pullRequest'
+    | 'approvalRequest'
   > & { message?: string | undefined },
 ): Write {
   const id = deriveId(incident, 'announce', content.event, content.at, key);

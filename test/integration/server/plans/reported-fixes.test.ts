@@ -152,7 +152,7 @@ describe('"I fixed it another way"', () => {
 
   test('takes over from an investigation that is under way', async () => {
     const server = await startServer();
-    await server.fire(cart);
+    await server.open(cart);
     const { id, status } = await server.incident();
     expect(status).toBe('open');
     await server.reportFix(id);
