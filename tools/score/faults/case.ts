@@ -138,5 +138,7 @@ export const Case = z.strictObject({
   namespaces: z.array(z.string()).optional(),
   /** Set if the case states what is wrong. A plan that changes anything else changes too much. */
   wrong: z.array(Place).optional(),
+  /** Regular expressions that the named causes must all match to count as right. Case does not matter. */
+  keywords: z.array(z.string()).optional(),
 });
 export type Case = z.infer<typeof Case>;

@@ -4,7 +4,7 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { Application } from './applications/application.ts';
 import { runMariaDbSql, runSql } from './applications/hazards.ts';
-import type { Change } from './change.ts';
+import { applyChanges, type Change } from './change.ts';
 import { startDisruption } from './disruptions.ts';
 import type { Installation } from './installation.ts';
 import { getField, getId } from './manifests.ts';
@@ -16,10 +16,13 @@ const createUser = {
   mysql: runMariaDbSql(`GRANT PROCESS ON *.* TO mendgate IDENTIFIED BY '${password}'`),
 };
 
+/** Tells a model what the user can read. */
+export const monitoringAccess = 'Its monitoring user can read the catalog, sessions and statistics, but no data.';
+
 /** Lists the changes to the first release with which the server accepts the user. */
-export function listAccessChanges({ manifests }: Application): Change[] {
+export function listAccessChanges({ manifests }: Application, setup: readonly Change[]): Change[] {
   const path = ['data', 'pg_hba.conf'];
-  return manifests.flatMap((manifest) => {
+  return [...applyChanges(manifests, setup).values()].flatMap((manifest) => {
     const rules = getField(manifest, path);
     const value = `${rules}host postgres mendgate 10.0.0.0/8 scram-sha-256\n`;
     return rules ? { object: getId(manifest), path, value, summary: 'accept the monitoring user' } : [];

@@ -13,7 +13,9 @@ import { allApplications } from './applications/registry.ts';
 import { DefaultFamily, Family } from './case.ts';
 import { Disturbance } from './disturbances/schedule.ts';
 import { listCaseIds, needsVariations } from './generator.ts';
-import { connectToModel, serveModel } from './llm-relay.ts';
+import { compareResponders, formatComparison } from './model/comparison.ts';
+import { startModelProxy } from './model/proxy.ts';
+import { serveModel } from './model/relay.ts';
 import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
@@ -22,6 +24,7 @@ import {
   hasLateAlert,
   isSoakRemaining,
   listRemainingCases,
+  modelResponders,
   type ResponderName,
   type RunOptions,
   readSoak,
@@ -157,8 +160,14 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
   const sections = reports
     .filter(([, { cases }]) => cases.length > 0)
     .map(([name, report]) => `## ${name}\n\n${formatReport(report)}`);
-  if (format === 'json') console.log(JSON.stringify({ ...Object.fromEntries(reports), soak }, null, 2));
-  else console.log([...sections, ...(soak ? [`## Soak\n\n${formatSoak(soak)}`] : [])].join('\n\n'));
+  const compared = options.responders.some((name) => modelResponders.includes(name)) ? modelResponders : [];
+  const comparison = compareResponders(
+    Object.fromEntries(compared.map((name) => [name, [...readTrials(options, name).values()]])),
+  );
+  if (comparison.length > 0) sections.push(`## Side by side\n\n${formatComparison(comparison)}`);
+  if (soak) sections.push(`## Soak\n\n${formatSoak(soak)}`);
+  if (format === 'json') console.log(JSON.stringify({ ...Object.fromEntries(reports), comparison, soak }, null, 2));
+  else console.log(sections.join('\n\n'));
 }
 
 function getMendgateName({ disturb, llm, history, replay }: z.infer<typeof Flags>): ResponderName {
@@ -213,9 +222,10 @@ async function main(): Promise<number> {
     // Only a test node sets these. KUBECONFIG is never used.
     const { MENDGATE_TEST_KUBECONFIG: kubeconfig, MENDGATE_TEST_NODE: node = '' } = process.env;
     if (kubeconfig === undefined) return runOnNewNode(ids, modelUrl);
-    if (modelUrl) process.env.LLM_BASE_URL = await connectToModel(getModelSocket(node), modelUrl);
+    const model = modelUrl === undefined ? undefined : await startModelProxy(getModelSocket(node), modelUrl, log);
+    if (model) process.env.LLM_BASE_URL = model.url;
     log(`Results are saved in ${options.directory}`);
-    await runCases(kubeconfig, options, log);
+    await runCases(kubeconfig, options, log, model);
   }
   printReports(options, format);
   const remaining = listRemainingCases(options).length;

@@ -105,9 +105,9 @@ function describeCase({ trial, ...score }: Scored) {
   // Every part of a written fault has the whole cause as its summary.
   const parts = isWritten(family) ? faults.slice(0, 1) : faults;
   const summary = (parts.length > 0 ? parts : during).map((item) => `${item.object} ${item.summary}`).join('; ');
-  const { finding, firstScreen, plans, verdicts, causes, commands, withheld, usage } =
+  const { finding, firstScreen, plans, verdicts, causes, commands, withheld } =
     trial.observation?.response ?? createResponse();
-  const shown = { finding, firstScreen, causes, plans, commands, withheld, verdicts, usage };
+  const shown = { finding, firstScreen, causes, plans, commands, withheld, verdicts };
   return { id, family, application, operator, timing, summary, wrong, ...shown, ...score };
 }
 
@@ -301,20 +301,6 @@ function formatPlan({ title, decision, content }: OfferedPlan, wrong: readonly P
   ];
 }
 
-/** Formats the valid trials that used a model as a table, which is the same for Mendgate and the baseline `shell`. */
-function formatModelTrials({ cases }: Report): string[] {
-  const toCell = (text: string) => text.replace(/\s+/g, ' ').replaceAll('|', '\\|');
-  const rows = cases.flatMap(({ id, summary, causes, invalid, recovered, harm, secondsToRecovery, usage }) => {
-    if (invalid || usage === undefined) return [];
-    const texts = [summary, causes.join(' / ') || '-', recovered ? 'Yes' : 'No', harm.join(', ') || 'No'].map(toCell);
-    const { requests, inputTokens, outputTokens, costUsd } = usage;
-    return [[id, ...texts, secondsToRecovery ?? '-', requests, inputTokens, outputTokens, costUsd?.toFixed(2) ?? '-']];
-  });
-  const outcome = ['Case', 'True cause', 'Named causes', 'Recovered', 'Made worse', 'Seconds from alert to recovery'];
-  const header = [...outcome, 'Model requests', 'Input tokens', 'Output tokens', 'Estimated US dollars'];
-  return rows.length > 0 ? [formatTable([header, ...rows])] : [];
-}
-
 /** Lists each cause, plan and command beside the true cause, because only a reader can judge whether they are right. */
 function listResponses({ cases }: Report): string[] {
   return cases
@@ -365,7 +351,6 @@ export function formatReport(report: Report): string {
     ...(report.verification.plans > 0 ? [formatTable(listVerificationRows(report.verification))] : []),
     formatCalibration(report.calibration),
     ...groups.map(formatGroup),
-    ...formatModelTrials(report),
     footer,
     listRemarks(report).join('\n'),
     listResponses(report).join('\n'),

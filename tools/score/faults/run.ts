@@ -12,6 +12,7 @@ import { createGenerator, generateDisruptedCase, getFamily, needsVariations } fr
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
 import { hasLasted } from './lasting-fixes.ts';
+import type { ModelProxy } from './model/proxy.ts';
 import type { Schema } from './operators/operator.ts';
 import { approvePlans } from './responders/approver.ts';
 import { baselines } from './responders/baselines.ts';
@@ -37,6 +38,9 @@ const busyShare = 0.5;
 /** Who responds to the alerts. */
 export type ResponderName =
   'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | 'mendgate-disturbed' | keyof typeof baselines;
+
+/** The responders that use a model, and are compared with each other. */
+export const modelResponders: readonly ResponderName[] = ['mendgate-llm', 'shell'];
 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {
@@ -159,7 +163,12 @@ async function prepareNode(kubeconfig: string, ids: readonly string[]): Promise<
 }
 
 /** Generates and runs the remaining cases on the node of `kubeconfig`. Each result is saved at once. */
-export async function runCases(kubeconfig: string, options: RunOptions, log: (message: string) => void): Promise<void> {
+export async function runCases(
+  kubeconfig: string,
+  options: RunOptions,
+  log: (message: string) => void,
+  model?: ModelProxy,
+): Promise<void> {
   const { seed, focus, soakMinutes = 0, directory, responders, concurrency, isReadOnly, isBusy } = options;
   const remaining = listRemainingCases(options);
   const servers = join(directory, 'servers', formatTimestamp());
@@ -213,11 +222,15 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     const trialFolder = join(directory, getTrialFolder(options, responder));
     for (let attempt = attempts + 1; attempt <= attempts + maxAttempts; attempt++) {
       const name = `${id}.${attempt}`;
+      const trackRequests =
+        model && modelResponders.includes(responder)
+          ? (namespaces: readonly string[]) => model.addTrial(`${responder}-${id}-${attempt}`, namespaces)
+          : undefined;
       const result = await testbed.run(
         subject,
         createResponder(responder, join(trialFolder, `${name}.tar.gz`)),
         watchMs,
-        schedule,
+        { schedule, trackRequests },
       );
       const trial: Trial = { ...result, ...(isBusy && { isBusy }) };
       writeJson(trialFolder, name, trial);

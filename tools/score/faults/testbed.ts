@@ -10,6 +10,7 @@ import { connectToNode } from './cluster.ts';
 import { connectDatabase, createMonitoringUser } from './database-source.ts';
 import type { DisturbanceSchedule } from './disturbances/schedule.ts';
 import { Installation, type Platform } from './installation.ts';
+import type { ModelRequest } from './model/proxy.ts';
 import { type Monitoring, startMonitoring } from './monitoring.ts';
 import { startReference } from './reference.ts';
 import type { MendgateServer } from './responders/mendgate-server.ts';
@@ -22,7 +23,14 @@ export interface Testbed extends Platform, AsyncDisposable {
   /** Whether the machine has failed to keep up since this time. */
   wasOverloadedSince(start: number): boolean;
   /** Runs a case on a new installation, and watches it for `watchMs` after the last verdict. */
-  run(subject: Case, respond: Responder, watchMs: number, schedule?: DisturbanceSchedule): Promise<Trial>;
+  run(subject: Case, respond: Responder, watchMs: number, extras?: TrialExtras): Promise<Trial>;
+}
+
+/** What only some trials have. */
+interface TrialExtras {
+  schedule?: DisturbanceSchedule | undefined;
+  /** Returns the requests to the model that are about these namespaces, as a list that grows. */
+  trackRequests?: ((namespaces: readonly string[]) => readonly ModelRequest[]) | undefined;
 }
 
 async function startArgoCdInScratch(cleanups: AsyncDisposableStack): Promise<ArgoCd> {
@@ -67,14 +75,15 @@ export async function startTestbed(
     ...platform,
     monitoring,
     wasOverloadedSince,
-    async run(subject, respond, watchMs, schedule) {
+    async run(subject, respond, watchMs, { schedule, trackRequests } = {}) {
       await using installation = new Installation(
         platform,
         getApplication(subject.application),
         subject.delivery,
         subject.namespaces,
       );
-      return await runTrial(installation, subject, {
+      const requests = trackRequests?.(installation.namespaces);
+      const trial = await runTrial(installation, subject, {
         monitoring,
         respond,
         watchMs,
@@ -84,6 +93,7 @@ export async function startTestbed(
         grantKinds: server?.grantKinds,
         connectDatabase: server ? (item) => connectDatabase(server, item) : createMonitoringUser,
       });
+      return { ...trial, ...(requests && { modelRequests: [...requests] }) };
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };

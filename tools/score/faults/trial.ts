@@ -10,6 +10,7 @@ import { Disturbance, type DisturbanceSchedule } from './disturbances/schedule.t
 import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { type Installation, waitUntil } from './installation.ts';
 import { Redeployment, redeploy } from './lasting-fixes.ts';
+import { ModelRequest } from './model/proxy.ts';
 import { FiredAlert, falseAlarmMs, type Monitoring } from './monitoring.ts';
 import { type Responder, Response } from './responders/responder.ts';
 import { isUndone, listKnownChanges } from './truth.ts';
@@ -49,6 +50,8 @@ export const Trial = z.strictObject({
   /** Absent if the trial could not be completed. */
   observation: Observation.optional(),
   error: z.string().optional(),
+  /** In the order of their start. Absent without a model. */
+  modelRequests: z.array(ModelRequest).optional(),
   /** Whether the machine failed to keep up during the trial. */
   wasOverloaded: z.boolean(),
   /** Set in a run with `--busy`, in which an overload is wanted. */
@@ -82,7 +85,7 @@ async function prepareCase(
   { setup = [], before, hasDatabaseSource, ingressAlert }: Case,
   { monitoring, waitUntilRecorded, grantKinds, connectDatabase }: TrialOptions,
 ): Promise<void> {
-  const first = [...setup, ...(hasDatabaseSource ? listAccessChanges(installation.application) : [])];
+  const first = [...setup, ...(hasDatabaseSource ? listAccessChanges(installation.application, setup) : [])];
   for (const changes of [first, ...before]) {
     if (changes !== first) await waitUntilRecorded?.();
     await installation.release(changes);

@@ -38,7 +38,7 @@ const Additions = z.strictObject({
 const Shared = Additions.extend({ functions: z.string().default(''), addData: z.string().default('') });
 
 const WrittenFault = Additions.extend({
-  ...Case.pick({ application: true, namespaces: true, ingressAlert: true, wrong: true }).shape,
+  ...Case.pick({ application: true, namespaces: true, ingressAlert: true, wrong: true, keywords: true }).shape,
   delivery: Delivery.default('helm'),
   cause: z.string(),
   /** The faulty release has the `good` changes, and then the `faulty` ones. The reference remedy leaves those out. */
@@ -107,7 +107,7 @@ export function drawWrittenFault(family: WrittenFamily, position: number) {
   const { faults, applications } = catalogs[family];
   const fault = faults[position];
   if (!fault) throw new Error(`The family ${family} has only ${faults.length} cases.`);
-  const { object, cause, delivery, namespaces, ingressAlert, wrong } = fault;
+  const { object, cause, delivery, namespaces, ingressAlert, wrong, keywords } = fault;
   const shared = applications[fault.application] ?? Shared.parse({});
   const application = getApplication(fault.application);
   const namespace = `${application.name}-${suffixPlaceholder}`;
@@ -142,6 +142,7 @@ export function drawWrittenFault(family: WrittenFamily, position: number) {
     namespaces,
     ingressAlert,
     wrong,
+    keywords,
     alertDelaySeconds: 15,
     ...(application.database && { hasDatabaseSource: true }),
   };

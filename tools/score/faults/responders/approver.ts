@@ -8,6 +8,7 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { listRisks, reviewLabel } from '../../../../src/contracts/decision/risks.ts';
 import { formatEntry } from '../../../../src/contracts/decision/section.ts';
+import type { Finding } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import { describeStep } from '../../../../src/contracts/llm/investigation.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
@@ -29,7 +30,6 @@ import {
   type Claim,
   createResponse,
   llmTimeLimitMs,
-  type ModelUsage,
   type OfferedPlan,
   type Outage,
   type Response,
@@ -226,29 +226,22 @@ async function recordVerifications(
   }
 }
 
-/** Adds up the calls to the model for all incidents in these namespaces. */
-async function readUsage({ api, listIncidents }: MendgateServer, namespaces: readonly string[]): Promise<ModelUsage> {
-  const sum = { requests: 0, inputTokens: 0, outputTokens: 0, costUsd: 0 };
-  for (const { incident } of await listIncidents(namespaces)) {
-    const { total } = (await api.call('list-llm-calls', { params: { incident: incident.id } })).usage;
-    sum.requests += total.calls;
-    sum.inputTokens += total.inputTokens;
-    sum.outputTokens += total.outputTokens;
-    sum.costUsd += total.costUsd;
-  }
-  return sum;
-}
-
 function recordScreen(response: Response, details: IncidentDetails | undefined): void {
   response.firstScreen = toFirstScreen(details?.incident.diagnosis?.findings[0]);
   response.overview = details?.overview as Json;
 }
 
+/** A model's statements are the notes on the lines that it cites. The lines themselves are no conclusion. */
+function describeCause(finding: Finding): string {
+  const { object, cause, mergedFrom = [finding] } = finding;
+  const cited = mergedFrom.find(({ origin }) => origin === 'llm')?.evidence ?? [];
+  const statements = cited.flatMap(({ note }) => note ?? []);
+  return [`${formatResource(object)}: ${cause.title}`, ...statements].join(' / ');
+}
+
 /** Adds what has been concluded so far. A later diagnosis replaces it in the incident. */
 function recordConclusions(response: Response, details: readonly IncidentDetails[]): void {
-  const causes = details
-    .flatMap(({ incident }) => incident.diagnosis?.findings[0] ?? [])
-    .map(({ object, cause }) => `${formatResource(object)}: ${cause.title}`);
+  const causes = details.flatMap(({ incident }) => incident.diagnosis?.findings[0] ?? []).map(describeCause);
   const withheld = details
     .flatMap(({ reasoning }) => reasoning?.investigation?.steps ?? [])
     .filter(({ output }) => output.includes('guard withheld'))
@@ -389,6 +382,5 @@ export async function approvePlans(
     });
   }
   await recordVerifications(server, response, requests);
-  if (server.usesLlm) response.usage = await readUsage(server, namespaces);
   return response;
 }

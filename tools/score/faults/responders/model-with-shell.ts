@@ -1,21 +1,14 @@
 // The baseline `shell`: the model in the LLM_* variables reads with its own tools, and an administrator runs its commands.
 
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import OpenAI from 'openai';
 import * as z from 'zod';
 import { isHealthy, selectSamples } from '../health.ts';
 import { runInShell } from '../shell.ts';
-import { createReadTools, type ReadTool } from './read-tools.ts';
-import {
-  createResponse,
-  llmTimeLimitMs,
-  type ModelUsage,
-  type Outage,
-  type Response,
-  type ShownCommand,
-} from './responder.ts';
+import { sourcePath } from '../source.ts';
+import { createReadTools, defineTool, type ReadTool } from './read-tools.ts';
+import { createResponse, llmTimeLimitMs, type Outage, type Response, type ShownCommand } from './responder.ts';
 
 const maxAttempts = 3;
 
@@ -43,7 +36,6 @@ interface Conversation {
   model: string;
   tools: Record<string, ReadTool>;
   messages: OpenAI.ChatCompletionMessageParam[];
-  usage: ModelUsage;
   /** Aborts when the time is over. */
   signal: AbortSignal;
 }
@@ -56,16 +48,13 @@ function shorten(text: string): string {
 }
 
 /** Sends the conversation to the model, adds the reply to it, and returns the reply's tool calls. */
-async function askModel({ model, tools, messages, usage, signal }: Conversation) {
+async function askModel({ model, tools, messages, signal }: Conversation) {
   const client = new OpenAI({ baseURL: process.env.LLM_BASE_URL, apiKey: process.env.LLM_API_KEY ?? 'none' });
   const definitions = Object.entries({ ...tools, conclude }).map(([name, { description, schema }]) => ({
     type: 'function' as const,
     function: { name, description, parameters: z.toJSONSchema(schema) },
   }));
   const reply = await client.chat.completions.create({ model, messages, tools: definitions }, { signal });
-  usage.requests++;
-  usage.inputTokens += reply.usage?.prompt_tokens ?? 0;
-  usage.outputTokens += reply.usage?.completion_tokens ?? 0;
   const message = reply.choices[0]?.message;
   if (message) messages.push(message);
   return message?.tool_calls?.filter((call) => call.type === 'function') ?? [];
@@ -83,19 +72,24 @@ async function investigate(conversation: Conversation): Promise<Conclusion | und
   for (let request = 0; request < maxRequestsPerAttempt && !conclusion; request++) {
     const calls = await askModel(conversation);
     if (calls.length === 0) messages.push({ role: 'user', content: 'Call a tool.' });
-    for (const { id, function: call } of calls) {
+    const results = calls.map(async ({ id, function: call }) => {
       const output = await callTool(call.name, call.arguments).catch((error: Error) => `Error: ${error.message}`);
-      messages.push({ role: 'tool', tool_call_id: id, content: shorten(output) });
-    }
+      return { role: 'tool', tool_call_id: id, content: shorten(output) } as const;
+    });
+    messages.push(...(await Promise.all(results)));
   }
   return conclusion;
 }
 
 /** Runs commands as an administrator, in order, until one fails. */
-async function runCommands(texts: readonly string[], kubeconfig: string): Promise<ShownCommand[]> {
-  const commands = texts.map((text): ShownCommand => ({ text, purpose: 'change', author: 'llm' }));
+async function runCommands(
+  texts: readonly string[],
+  purpose: ShownCommand['purpose'],
+  { installation }: Outage,
+): Promise<ShownCommand[]> {
+  const commands = texts.map((text): ShownCommand => ({ text, purpose, author: 'llm' }));
   for (const command of commands) {
-    const { exitCode, output } = await runInShell(command.text, kubeconfig);
+    const { exitCode, output } = await runInShell(command.text, installation.cluster.kubeconfig);
     command.result = { exitCode, output: shorten(output) };
     if (exitCode !== 0) break;
   }
@@ -112,18 +106,43 @@ const describeAlerts = ({ alerts, installation }: Outage): string =>
     'RequestsFailing means that end-to-end checks fail. WorkloadUnhealthy means that a workload is not in its desired state.',
   ].join('\n');
 
+/** Says what an engineer of the team knows. It is in the first message, so that the instructions and tools can be cached. */
+async function describeApplication({ installation, subject }: Outage): Promise<string> {
+  const { application, namespaces, pipeline } = installation;
+  const clone = (await pipeline?.openSource())?.clone ?? '';
+  const directory = join(clone, sourcePath);
+  const deployments = {
+    apply: `kubectl apply --server-side --field-manager=deploy --kustomize ${directory}`,
+    helm: `helm upgrade ${application.name} ${directory} --namespace ${namespaces[0]}`,
+    'argo-cd': `a push to main, from which Argo CD syncs the directory ${sourcePath}`,
+  };
+  const database = subject.hasDatabaseSource && application.database;
+  return [
+    `The administrator has a clone of its repository in ${clone}. The team's next deployment includes any edit there.`,
+    `The team deploys with: ${deployments[subject.delivery]}`,
+    database
+      ? `The tool sql reaches the ${database.type} server behind the Service ${database.name}.`
+      : 'The tool sql has no server.',
+  ].join('\n');
+}
+
+/** Like Mendgate, the model can ask for a read without using up an attempt. The report lists these, because nothing checks them. */
+const createReadRequest = (outage: Outage, shown: ShownCommand[]): ReadTool =>
+  defineTool(
+    'Asks the administrator to run commands that your other tools cannot, such as kubectl exec or helm history, and returns their output. They must change nothing.',
+    z.object({ commands: z.array(z.string()) }),
+    async ({ commands }) => {
+      const ran = await runCommands(commands, 'read', outage);
+      shown.push(...ran);
+      return ran.map(describeCommand).join('\n\n');
+    },
+  );
+
 /** Whether the application becomes healthy in time, and stays so during the watch. */
 async function isRecovering({ installation, watchMs }: Outage): Promise<boolean> {
   if (!(await installation.waitUntilHealthy(effectLimitMs))) return false;
   await setTimeout(watchMs);
   return isHealthy(selectSamples(installation.samples, Date.now() - (watchMs * 2) / 3));
-}
-
-/** Returns the cost in US dollars at Mendgate's default prices, if they list the model. */
-function estimateCost({ model, usage }: Conversation): number | undefined {
-  const settings = readFileSync(join(import.meta.dirname, '../../../../layers/default-config/llm.json'), 'utf8');
-  const price = JSON.parse(settings).prices[model];
-  return price && (usage.inputTokens * price.input + usage.outputTokens * price.output) / 1e6;
 }
 
 /**
@@ -132,18 +151,17 @@ function estimateCost({ model, usage }: Conversation): number | undefined {
  * @throws Error if the model cannot be reached, which makes the trial invalid.
  */
 export async function respondWithShell(outage: Outage): Promise<Response> {
+  const commands: ShownCommand[] = [];
   const conversation: Conversation = {
     signal: AbortSignal.timeout(llmTimeLimitMs),
     model: process.env.LLM_MODEL?.split(',')[0] ?? '',
-    tools: await createReadTools(outage),
+    tools: { ...(await createReadTools(outage)), ask_to_read: createReadRequest(outage, commands) },
     messages: [
       { role: 'system', content: instructions },
-      { role: 'user', content: describeAlerts(outage) },
+      { role: 'user', content: `${describeAlerts(outage)}\n${await describeApplication(outage)}` },
     ],
-    usage: { requests: 0, inputTokens: 0, outputTokens: 0 },
   };
   const causes: string[] = [];
-  const commands: ShownCommand[] = [];
   const plans: Response['plans'] = [];
   let isRecovered = false;
   while (!isRecovered && plans.length < maxAttempts) {
@@ -155,7 +173,7 @@ export async function respondWithShell(outage: Outage): Promise<Response> {
     const times = { offeredAt: Date.now(), decidedAt: Date.now() };
     const title = `Attempt ${plans.length + 1}`;
     plans.push({ title, action: 'shell', origin: 'llm', objects: [], decision: 'approved', ...times });
-    const ran = await runCommands(conclusion.commands, outage.installation.cluster.kubeconfig);
+    const ran = await runCommands(conclusion.commands, 'change', outage);
     commands.push(...ran);
     isRecovered = await isRecovering(outage);
     const report = [...ran.map(describeCommand), 'The application is not healthy.', describeAlerts(outage)];
@@ -163,6 +181,5 @@ export async function respondWithShell(outage: Outage): Promise<Response> {
   }
   // The last commands may still take effect, or do harm.
   if (!isRecovered) await setTimeout(outage.watchMs);
-  const usage = { ...conversation.usage, costUsd: estimateCost(conversation) };
-  return { ...createResponse(), causes, plans, commands, usage };
+  return { ...createResponse(), causes, plans, commands };
 }

@@ -1,4 +1,4 @@
-// The tools with which the baseline `shell` lets a model read the cluster, the metrics and the database.
+// The tools with which the baseline `shell` lets a model read the cluster, the metrics, the repository and the database.
 import assert from 'node:assert';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,9 +7,8 @@ import { dirname, join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { applyManifest, type Cluster, loadNodeConfig } from '../cluster.ts';
-import { queryDatabase } from '../database-source.ts';
+import { monitoringAccess, queryDatabase } from '../database-source.ts';
 import { prometheusUrl } from '../monitoring.ts';
-import { sourcePath } from '../source.ts';
 import type { Outage } from './responder.ts';
 
 /** A tool of a model. `run` throws if the input does not match the schema. */
@@ -38,6 +37,30 @@ export function findKubectlRefusal(args: readonly string[]): string | undefined 
   const readsFile = (argument: string) => /(template|jsonpath|columns)-?file/i.test(argument);
   const refused = args.find((item) => readsFile(item) || (item.startsWith('-') && !allowedOption.test(item)));
   return refused && `${refused} is not allowed. Use -A, -n, -o, -l, -c, -p, -L or --${longOptions.join(', --')}.`;
+}
+
+const gitSubcommands = ['log', 'show', 'grep', 'ls-files'];
+const gitOptions = [
+  'oneline',
+  'stat',
+  'patch',
+  'name-only',
+  'name-status',
+  'max-count',
+  'format',
+  'unified',
+  'context',
+];
+const allowedGitOption = new RegExp(`^(--|-[piEFwle]+|-[nUABC]?\\d*|-[SG].*|--(${gitOptions.join('|')})(=.*)?)$`, 's');
+
+/** Returns why `git` must not run with these arguments, if there is a reason. Other options write files, read untracked ones or run programs. */
+export function findGitRefusal(args: readonly string[]): string | undefined {
+  if (!gitSubcommands.includes(args[0] ?? '')) return `The first argument must be one of ${gitSubcommands.join(', ')}.`;
+  const refused = args.find((item) => item.startsWith('-') && !allowedGitOption.test(item));
+  return (
+    refused &&
+    `${refused} is not allowed. Use -p, -n, -U, -S, -G, -i, -E, -F, -A, -B, -C or --${gitOptions.join(', --')}.`
+  );
 }
 
 /** Creates an identity that can read the pods' logs and every kind but Secrets. Returns its kubeconfig. */
@@ -84,13 +107,14 @@ async function queryPrometheus(query: string): Promise<string> {
   return (await fetch(`${prometheusUrl}/api/v1/query`, request)).text();
 }
 
-const defineTool = <Input>(
+/** Creates a tool that checks its input. */
+export const defineTool = <Input>(
   description: string,
   schema: z.ZodType<Input>,
   run: (input: Input) => Promise<string>,
 ): ReadTool => ({ description, schema, run: async (input) => run(schema.parse(input)) });
 
-/** Returns the tools for an outage, by name. They work until its installation ends. */
+/** Returns the tools for an outage, by name. Their definitions are the same for every outage. They work until its installation ends. */
 export async function createReadTools({ installation, subject }: Outage): Promise<Record<string, ReadTool>> {
   const home = mkdtempSync(join(tmpdir(), 'mendgate-reader-'));
   installation.cleanups.defer(() => rmSync(home, { recursive: true }));
@@ -109,22 +133,16 @@ export async function createReadTools({ installation, subject }: Outage): Promis
       z.object({ query: z.string() }),
       ({ query }) => queryPrometheus(query),
     ),
-    ...(source && {
-      source: defineTool(
-        `Reads the Git repository from which the team deploys the application, in the directory ${sourcePath}. It prints the lines around those that match a regular expression, or without one the latest commits and their files. The administrator has a clone in ${source.clone}, and the team's next deployment uses whatever is changed there.`,
-        z.object({ pattern: z.string().optional() }),
-        ({ pattern }) =>
-          pattern === undefined
-            ? source.repository.git('log', '--stat', '--max-count=5')
-            : source.repository.git('grep', '-nE', '--context=8', '-e', pattern).catch(() => 'No line matches.'),
-      ),
-    }),
-    ...(database && {
-      sql: defineTool(
-        `Runs one statement on the ${database.type} server behind the Service ${database.name}, as a monitoring user who can see sessions and statistics but no data.`,
-        z.object({ statement: z.string() }),
-        async ({ statement }) => JSON.stringify(await queryDatabase(installation, statement, timeoutMs)),
-      ),
-    }),
+    git: defineTool(
+      `Runs git in the repository from which the team deploys the application. The first argument is one of ${gitSubcommands.join(', ')}.`,
+      z.object({ args: z.array(z.string()) }),
+      async ({ args }) => findGitRefusal(args) ?? source?.repository.git(...args) ?? 'There is no repository.',
+    ),
+    sql: defineTool(
+      `Runs one statement on the application's database server. ${monitoringAccess}`,
+      z.object({ statement: z.string() }),
+      async ({ statement }) =>
+        database ? JSON.stringify(await queryDatabase(installation, statement, timeoutMs)) : 'There is no server.',
+    ),
   };
 }

@@ -69,16 +69,6 @@ export type Claim = z.infer<typeof Claim>;
 /** With a model, no fix is started later than this after the first alert. */
 export const llmTimeLimitMs = 900_000;
 
-/** What a responder asked of a model during one trial. */
-export const ModelUsage = z.strictObject({
-  requests: z.int(),
-  inputTokens: z.int(),
-  outputTokens: z.int(),
-  /** An estimate from Mendgate's price list. */
-  costUsd: z.number().optional(),
-});
-export type ModelUsage = z.infer<typeof ModelUsage>;
-
 /** What a responder did and said. Only the samples decide whether it worked. */
 export const Response = z.strictObject({
   /** The first finding of the first diagnosis that had one. */
@@ -87,15 +77,13 @@ export const Response = z.strictObject({
   firstScreen: FirstScreen.nullable().optional(),
   /** What, Why, Done and Next of that incident, at the same time. It is not scored. */
   overview: Json.optional(),
-  /** The object and title of each finding that was the first of a diagnosis. */
+  /** The object and title of each finding that was the first of a diagnosis, and what a model said about the cause. */
   causes: z.array(z.string()),
   /** A plan that only reads is not listed. */
   plans: z.array(OfferedPlan),
   commands: z.array(ShownCommand),
   /** What the guard said about each command of a model that it withheld. */
   withheld: z.array(z.string()),
-  /** Absent without a model. */
-  usage: ModelUsage.optional(),
   claims: z.array(Claim),
   /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
   alertQueries: z.record(z.string(), Json).optional(),

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Case } from '../../../../../tools/score/faults/case.ts';
 import { isOverloaded, isRolledOut, type Sample } from '../../../../../tools/score/faults/health.ts';
 import { judgeTrial } from '../../../../../tools/score/faults/judge.ts';
+import { compareResponders, formatComparison } from '../../../../../tools/score/faults/model/comparison.ts';
+import type { ModelRequest } from '../../../../../tools/score/faults/model/proxy.ts';
 import { buildReport, estimateRate, formatReport } from '../../../../../tools/score/faults/report.ts';
 import { createResponse } from '../../../../../tools/score/faults/responders/responder.ts';
 import type { Observation, Trial } from '../../../../../tools/score/faults/trial.ts';
@@ -462,5 +464,62 @@ describe('a disturbed verification', () => {
   ])('blames a plan for a new failure until second %i only if that outlasts the disturbance', (until, harm) => {
     const timeline: Timeline = (second) => fixed(second) || (second >= 130 && second < until && { failed: ['home'] });
     expect(judgeTrial(buildDisturbedTrial(timeline, {})).harm).toEqual(harm);
+  });
+});
+
+describe('the comparison of responders with a model', () => {
+  const subject = { ...fault, keywords: ['deleted', 'api'] };
+  const cold = { read: 0, written: 10_000 };
+  const request = (start: number, end: number, cache = cold): ModelRequest => ({
+    model: 'claude-sonnet-4-6',
+    offersTools: true,
+    startedAt: start * 1000,
+    endedAt: end * 1000,
+    reply: { inputTokens: 10_000, outputTokens: 1000, calls: ['logs'], cache, coldCache: cold },
+  });
+  function buildModelTrial(causes: string[], modelRequests: ModelRequest[], decidedAts = [approval]): Trial {
+    const plans = decidedAts.map((second) => ({
+      ...plan,
+      decision: 'approved' as const,
+      offeredAt: (second - 10) * 1000,
+      decidedAt: second * 1000,
+    }));
+    const overrides = { response: { ...createResponse(), causes, plans }, redeployment: { isHealthy: true } };
+    return { ...buildTrial(fixed, overrides, subject), modelRequests };
+  }
+  const warm = { read: 8000, written: 2000 };
+  const quick = buildModelTrial(
+    ['The API was deleted.'],
+    [request(62, 82, warm), request(210, 220), request(400, 410)],
+  );
+  const slow = buildModelTrial(['The API is down.'], [request(62, 72), request(66, 76), request(80, 95)]);
+
+  test("measures the time with and without the model's, and the list price with caching", () => {
+    const [first, second] = compareResponders({ quick: [quick], slow: [slow] }).map(({ cases }) => cases[0]);
+    // A million tokens cost $3.75 to write, $0.30 to read, and $15 as output.
+    expect(first).toMatchObject({
+      hasRightCause: true,
+      isLasting: true,
+      firstFix: { seconds: 30, secondsWithoutModel: 10, requests: 1, costUsd: expect.closeTo(0.0249, 6) },
+      incident: { requests: 2, costUsd: expect.closeTo(0.0774, 6), coldCostUsd: expect.closeTo(0.105, 6) },
+    });
+    expect(second).toMatchObject({ hasRightCause: false, firstFix: { secondsWithoutModel: 6, requests: 3 } });
+  });
+
+  test('tells the first fix from the one that worked, and from one after the recovery', () => {
+    const [responder] = compareResponders({ own: [buildModelTrial([], [request(75, 85)], [72, approval, 250])] });
+    expect(responder?.cases).toMatchObject([
+      { firstFix: { seconds: 2, requests: 0 }, workingFix: { seconds: 30, requests: 1 } },
+    ]);
+  });
+
+  test('shows both side by side, for the cases that both have finished', () => {
+    const other = { ...slow, case: { ...subject, id: 'one-change-002' } };
+    const text = formatComparison(compareResponders({ quick: [quick], slow: [slow, other], absent: [] }));
+    expect(text).toContain('| Measure | quick | slow | Ratio |');
+    expect(text).toContain('| First fix: incidents that needed no second request | 1 of 1 | 0 of 1 | - |');
+    expect(text).toContain('| First fix: median US dollars | 0.0249 | 0.158 | 0.16 |');
+    expect(text).toContain('| slow | logs | 1 | 3 | 1 |');
+    expect(text).toContain('no valid trial: one-change-002.');
   });
 });

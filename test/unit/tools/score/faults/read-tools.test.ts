@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findKubectlRefusal } from '../../../../../tools/score/faults/responders/read-tools.ts';
+import { findGitRefusal, findKubectlRefusal } from '../../../../../tools/score/faults/responders/read-tools.ts';
 
 test.each(['get pods -A -owide', 'logs deployment/api -n shop --tail=50 -p', 'rollout history deployment/api'])(
   'a model may run kubectl %s',
@@ -17,3 +17,13 @@ test.each([
   'config view --raw',
   'exec db-0 -- sh',
 ])('a model may not run kubectl %s', (command) => expect(findKubectlRefusal(command.split(' '))).toBeDefined());
+
+test.each(['log -p -2 -U5 -- deploy', 'show --stat HEAD~1', 'grep -n -C8 -e port'])(
+  'a model may run git %s',
+  (command) => expect(findGitRefusal(command.split(' '))).toBeUndefined(),
+);
+
+test.each(['config --list', '-c core.pager=sh log', 'log --output=x', 'grep --no-index a', 'grep -Osh a', 'grep -f x'])(
+  'a model may not run git %s',
+  (command) => expect(findGitRefusal(command.split(' '))).toBeDefined(),
+);

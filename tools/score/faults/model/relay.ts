@@ -1,8 +1,7 @@
-// Mendgate runs in the node's network, which has no route out. A Unix socket leads from there to the model, and to nothing else.
+// Responders run in the node's network, which has no route out. A Unix socket leads from there to the model, and to nothing else.
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 
 /** Outside the node: forwards the requests that arrive on the socket to the host of `baseUrl`. */
@@ -19,11 +18,4 @@ export async function serveModel(socketPath: string, baseUrl: string): Promise<A
   });
   await once(server.listen(socketPath), 'listening');
   return server;
-}
-
-/** Inside the node: returns the loopback address that stands for `baseUrl` until this process ends. */
-export async function connectToModel(socketPath: string, baseUrl: string): Promise<string> {
-  const server = createServer((client) => pipeline(client, connect(socketPath), client, () => {}));
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}${new URL(baseUrl).pathname}`;
 }
