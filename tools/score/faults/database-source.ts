@@ -1,9 +1,10 @@
-// Gives an application's database a monitoring user, as docs/guides/evidence-sources.md describes.
+// Gives an application's database a monitoring user, with the statements of docs/reference/databases.md.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setInterval } from 'node:timers/promises';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { Application } from './applications/application.ts';
-import { runMariaDbSql, runSql } from './applications/hazards.ts';
 import { applyChanges, type Change } from './change.ts';
 import { startDisruption } from './disruptions.ts';
 import type { Installation } from './installation.ts';
@@ -11,13 +12,26 @@ import { getField, getId } from './manifests.ts';
 import type { MendgateServer } from './responders/mendgate-server.ts';
 
 const password = 'linen-beacon-35';
-const createUser = {
-  postgres: runSql(`CREATE ROLE mendgate LOGIN PASSWORD '${password}'`, 'GRANT pg_read_all_stats TO mendgate'),
-  mysql: runMariaDbSql(`GRANT PROCESS ON *.* TO mendgate IDENTIFIED BY '${password}'`),
+
+/** The section of the reference for each type of server, and the administrator's client in its pod. */
+const servers = {
+  postgres: { heading: '### PostgreSQL', client: 'psql -h /tmp -U shop -v ON_ERROR_STOP=1 postgres' },
+  mysql: { heading: '### MariaDB', client: 'mariadb -S /tmp/mysql.sock' },
 };
 
+/** Returns the statements with which the reference creates the user. */
+function readStatements(type: keyof typeof servers): string {
+  const reference = readFileSync(join(import.meta.dirname, '../../../docs/reference/databases.md'), 'utf8');
+  const statements = reference.split(servers[type].heading)[1]?.match(/```sql\n(.*?)```/s)?.[1];
+  if (statements === undefined) throw new Error(`The reference has no statements under "${servers[type].heading}".`);
+  return statements.replace("'PASSWORD'", `'${password}'`);
+}
+
 /** Tells a model what the user can read. */
-export const monitoringAccess = 'Its monitoring user can read the catalog, sessions and statistics, but no data.';
+export function describeMonitoringUser(): string {
+  const views = [...readStatements('mysql').matchAll(/CREATE VIEW mendgate\.(\w+)/g)].map(([, name]) => name);
+  return `Its user can read the catalog, sessions and statistics, but no data. On MariaDB, the catalog is in these views of the schema mendgate, which have the main columns of their namesakes: ${views.join(', ')}.`;
+}
 
 /** Lists the changes to the first release with which the server accepts the user. */
 export function listAccessChanges({ manifests }: Application, setup: readonly Change[]): Change[] {
@@ -34,7 +48,8 @@ export async function createMonitoringUser(installation: Installation): Promise<
   if (installation.application.database === undefined) return;
   const { type, name } = installation.application.database;
   const object = `StatefulSet/${name}`;
-  await startDisruption(installation, { type: 'exec', object, command: createUser[type], summary: '' });
+  const command = `${servers[type].client} <<'END'\n${readStatements(type)}END`;
+  await startDisruption(installation, { type: 'exec', object, command, summary: '' });
 }
 
 /** Responders do not use the cluster's DNS, and the address behind a headless Service changes with its pod. */

@@ -88,7 +88,7 @@ export const runSql = (...statements: string[]): string =>
   `${psql} -h /tmp postgres ${statements.map((statement) => `-c "${statement}"`).join(' ')}`;
 
 /** Returns the command that runs a statement as the administrator in a MariaDB pod. */
-export const runMariaDbSql = (statement: string): string => `mariadb -S /tmp/mysql.sock -e "${statement}"`;
+const runMariaDbSql = (statement: string): string => `mariadb -S /tmp/mysql.sock -e "${statement}"`;
 
 const setPostgresPassword = (password: string): string => runSql(`ALTER ROLE shop PASSWORD '${password}'`, disconnect);
 

@@ -45,7 +45,7 @@ export interface MendgateServer extends AsyncDisposable {
   waitUntilRecorded(): Promise<void>;
   /** Lets Mendgate change the kinds that it was started with in these namespaces, which must exist. */
   grantKinds(namespaces: readonly string[]): Promise<void>;
-  /** Lets Mendgate open pull requests in a repository. */
+  /** Lets Mendgate read a repository, and open pull requests in it. */
   connectRepository: NonNullable<SourceTools['connectRepository']>;
   /** Makes a namespace's database an evidence source, also of its snapshots. Without settings, removes it. */
   setDatabase(namespace: string, source?: DatabaseSource): Promise<void>;
@@ -188,10 +188,11 @@ export async function startMendgate(
       applying.child.stdin?.end(stdout);
       await applying;
     },
-    async connectRepository(name, { url, token }, namespaces) {
+    async connectRepository(name, { url, token, readToken }, namespaces) {
       const params = { repository: name };
       const mappings = namespaces.map((namespace) => ({ cluster: clusterName, namespace, path: sourcePath }));
-      await api.call('connect-repository', { params, body: { provider: 'gitea', url, token, mappings } });
+      const reading = { token: readToken, projects: [], paths: [] };
+      await api.call('connect-repository', { params, body: { provider: 'gitea', url, token, mappings, reading } });
       return { [Symbol.asyncDispose]: async () => void (await api.call('disconnect-repository', { params })) };
     },
     async setDatabase(source, body) {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { applyManifest, type Cluster, loadNodeConfig } from '../cluster.ts';
-import { monitoringAccess, queryDatabase } from '../database-source.ts';
+import { describeMonitoringUser, queryDatabase } from '../database-source.ts';
 import { prometheusUrl } from '../monitoring.ts';
 import type { Outage } from './responder.ts';
 
@@ -139,7 +139,7 @@ export async function createReadTools({ installation, subject }: Outage): Promis
       async ({ args }) => findGitRefusal(args) ?? source?.repository.git(...args) ?? 'There is no repository.',
     ),
     sql: defineTool(
-      `Runs one statement on the application's database server. ${monitoringAccess}`,
+      `Runs one statement on the application's database server. ${describeMonitoringUser()}`,
       z.object({ statement: z.string() }),
       async ({ statement }) =>
         database ? JSON.stringify(await queryDatabase(installation, statement, timeoutMs)) : 'There is no server.',
