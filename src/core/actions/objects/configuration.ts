@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { listValues } from '../../evidence/changes/fields.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import type { Action } from '../action.ts';
@@ -8,7 +7,6 @@ import { draftConfigMap } from '../changes/revert.ts';
 import { consumerKinds } from '../changes/support.ts';
 import { restartedKinds } from '../consumers.ts';
 import { listPlaceholders, maskObject, replacePlaceholders } from '../masked-text.ts';
-import { movesMaskedValue } from '../safety/effects/masked-places.ts';
 import { containsCredential, draftCreation, readEditableTarget } from './define.ts';
 
 const ConfigMap = KubeObject.extend({ data: z.record(z.string(), z.string()).optional() });
@@ -44,9 +42,7 @@ const setValue: Action<ValueChange> = {
     const before = data?.[key] && String(asRecord(masked.data)[key]);
     const after = replace === undefined ? value : before && splitAtToken(before, replace).join(value);
     if (after === undefined || after === before) return { refused: `${label} has nothing to replace` };
-    const [old, updated] = [listValues({ [key]: before }), listValues({ [key]: after })];
-    const keepsValues = isJsonEqual(listPlaceholders(before), listPlaceholders(after));
-    if (!keepsValues || containsCredential({ [key]: value }) || movesMaskedValue(old, updated))
+    if (containsCredential({ [key]: value }) || !isJsonEqual(listMaskedLines(before), listMaskedLines(after)))
       return { refused: `${label} contains a credential that this would change or redirect: edit it manually` };
     const edit = replace?.includes('\n') ? `Edit ${label}` : `Replace ${replace} with ${value} in ${label}`;
     const summary = { title: replace === undefined ? `Set ${label}` : edit, solution: '' };
@@ -54,6 +50,13 @@ const setValue: Action<ValueChange> = {
     return draftConfigMap(context, summary, { object: found.object, after: edited });
   },
 };
+
+/** Lists the lines that have a masked value, without their ports. Any other change could send it to another host. */
+const listMaskedLines = (text = ''): string[] =>
+  text
+    .split('\n')
+    .filter((line) => listPlaceholders(line).length > 0)
+    .map((line) => line.replace(/:\d{1,5}\b/g, ':'));
 
 /** Splits text at a host, port or address, but not where it is part of a longer name or number. */
 export const splitAtToken = (text: string, token: string): string[] =>

@@ -1,5 +1,6 @@
 // A configuration file with a credential in an unchanged line, in sources that real Helm and Kustomize render.
 import { expect, test } from 'vitest';
+import { presentPlan } from '../../../../src/core/planning/diff.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
 import {
   type ConfigFault,
@@ -41,13 +42,21 @@ test.for<[string, ConfigFault]>([
   expect(JSON.stringify([plan, host.pulls])).not.toContain(password);
 });
 
+const inBase: ConfigFault['toFiles'] = (text, key) => ({
+  'base/kustomization.yaml': 'resources: [settings.yaml]\n',
+  'base/settings.yaml': printManifest(text, key),
+  'shop/kustomization.yaml': 'resources: [../base]\n',
+});
+
 test('a credential is not copied from a shared base into an overlay', async () => {
-  const toFiles: ConfigFault['toFiles'] = (text, key) => ({
-    'base/kustomization.yaml': 'resources: [settings.yaml]\n',
-    'base/settings.yaml': printManifest(text, key),
-    'shop/kustomization.yaml': 'resources: [../base]\n',
-  });
-  const { plan } = await planConfigFix({ ...fault, toFiles, edits }, { searchPath });
+  const { plan } = await planConfigFix({ ...fault, toFiles: inBase, edits }, { searchPath });
   expect(plan.solution).toContain('would copy a credential');
   expect(JSON.stringify(plan)).not.toContain(password);
+});
+
+test('neither is a value that is masked for its form', async () => {
+  const bad = 'gate Amb3rWave5\nmaxclients 2\n';
+  const { plan } = await planConfigFix({ ...fault, bad, toFiles: inBase, edits }, { searchPath });
+  expect(plan.solution).toContain('would copy a credential');
+  expect(JSON.stringify(presentPlan(plan))).not.toContain('Amb3rWave5');
 });
