@@ -340,7 +340,7 @@ describe('mysql', () => {
   test('says that the views are missing', async () => {
     await change('mysql', 'REVOKE SELECT ON mendgate.* FROM mendgate', 'GRANT SELECT ON mendgate.* TO mendgate');
     const source = openSource('mysql');
-    expect(await source.summarize()).toMatch(/^The catalog was not read: its views .*docs\/reference\/databases.md/);
+    expect(await source.summarize()).toMatch(/^The catalog was not read: its views .*has their SQL/);
     await expect(source.query('SELECT * FROM information_schema.events')).rejects.toThrow('its views');
   });
 });

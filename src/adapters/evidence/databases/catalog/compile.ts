@@ -124,17 +124,18 @@ function getCount(node: Node | undefined): number | undefined {
 /** Each expression sees only those before it, so none can be recursive. */
 function addCommonTables({ ctes = [], recursive }: WithClause = {}, scope: Scope): Scope {
   if (recursive) refuseSyntax('RECURSIVE');
-  return ctes.reduce((before, node) => {
-    const {
-      ctename = '',
-      ctequery,
-      ctematerialized: _,
-      ...rest
-    } = 'CommonTableExpr' in node ? node.CommonTableExpr : {};
+  const commonTables = new Map(scope.commonTables);
+  for (const node of ctes) {
+    const expression = 'CommonTableExpr' in node ? node.CommonTableExpr : {};
+    const { ctename = '', ctequery, ctematerialized: _, ...rest } = expression;
     refuseRest(rest);
-    const table = { select: requireSelect(ctequery, scope.statement.dialect), scope: before };
-    return { ...before, tables: [], commonTables: new Map(before.commonTables).set(ctename.toLowerCase(), table) };
-  }, scope);
+    const before = { ...scope, tables: [], commonTables: new Map(commonTables) };
+    commonTables.set(ctename.toLowerCase(), {
+      select: requireSelect(ctequery, scope.statement.dialect),
+      scope: before,
+    });
+  }
+  return { ...scope, commonTables };
 }
 
 function combine(operator: string, left: Select, right: Select): Select {

@@ -103,4 +103,4 @@ export const isViewMissing = (error: unknown): boolean =>
 
 /** Tells an owner what is missing if `isViewMissing`. */
 export const missingViews =
-  'its views in the schema mendgate are missing, or not granted. An owner creates them as docs/reference/databases.md describes';
+  'its views in the schema mendgate are missing, or not granted. The page "Databases as evidence sources" has their SQL';

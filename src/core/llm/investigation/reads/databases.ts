@@ -156,11 +156,12 @@ async function runQuery(
   wanted: string | undefined,
 ): Promise<ToolResult> {
   const name = `database ${formatDatabase(source.database)}`;
-  if (source.queryCatalog === undefined || !mayReadCatalog(context, source.database))
+  if (!mayReadCatalog(context, source.database))
     return toGap(
       `catalog of ${name}`,
       "it may have other projects' objects. An owner can assign its source to this project",
     );
+  if (source.queryCatalog === undefined) return toGap(`catalog of ${name}`, 'its source cannot be queried');
   const from = `${name}: ${normalizeLine(sql.replace(/\s+/g, ' '), 200)}`;
   const recorded = context.subject.clusterState.databases?.find(
     (read) => formatDatabase(read) === formatDatabase(source.database),
