@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
+import { hasPlaceholder } from '../../contracts/common/placeholders.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
 import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
@@ -155,7 +156,10 @@ export const formatObjects = (...steps: Pick<PlanStep, 'ref'>[]): string =>
 
 /** Says what a user must commit for some steps, as an instruction. */
 function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): string {
-  const patch = `commit the patch of ${formatObjects(...steps)}${steps.length > 1 ? ' in one commit' : ''}`;
+  const masked = steps.some(({ patch = '' }) => hasPlaceholder(patch))
+    ? ', with the present value in place of each masked one'
+    : '';
+  const patch = `commit the patch of ${formatObjects(...steps)}${steps.length > 1 ? ' in one commit' : ''}${masked}`;
   return reverses?.commit ? `run "${reverses.command}" and push, or ${patch}` : patch;
 }
 

@@ -172,6 +172,21 @@ describe('a change near a credential', () => {
     expect(revert(after, before)).toMatch(/was redacted.*add "password=secret:\w{8}" below "a=1"$/);
   });
 
+  test('tells a user who commits it not to write the placeholder', () => {
+    const inGit = (port: number) =>
+      settings(
+        { file: `url=postgres://app:${password}@db:${port}/app\n` },
+        {},
+        { labels: { 'argocd.argoproj.io/instance': 'shop' } },
+      );
+    const context = { target: toTarget(inGit(2)), cluster: toCluster({ objects: [inGit(2)] }), guardrails };
+    const { writes } = (findAction('change.revert')?.build({ fields: record(inGit(1), inGit(2)) }, context) ??
+      {}) as ActionDraft;
+    const planned = JSON.stringify(adaptToManagers({ steps: toSteps({ writes }, 'history') } as Plan, writes));
+    expect(planned).toContain('the present value in place of each masked one');
+    expect(planned).not.toContain(password);
+  });
+
   test('names the lines if the credential is repeated without its name, or the file is very large', () => {
     const file = (port: number, rest: string) => settings({ file: `port=${port}\npassword=${password}\n${rest}` });
     const [repeated, large] = [`# was ${password}\n`, '# a comment\n'.repeat(2500)];
