@@ -97,7 +97,8 @@ export type AgentStep = z.infer<typeof AgentStep>;
 /** Says in one line what a step did, such as `2. Read logs of pod/shop/cart-1 app`. */
 export function describeStep({ number, tool, input }: AgentStep): string {
   if (tool === 'answer') return `${number}. Answer`;
-  return `${number}. Read ${input || tool}`;
+  // The steps of an older incident can have a tool that checked a plan.
+  return tool === 'propose' ? `${number}. Check a fix (${input})` : `${number}. Read ${input || tool}`;
 }
 
 /**

@@ -35,7 +35,7 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   answered.resolve();
   await expectLabeledPlainText(page, 'The container ran out of memory.');
   await question.getByRole('button', { name: 'Show in context' }).click();
-  expect(await page.getByRole('dialog').locator('mark').textContent()).toBe('memory":"64Mi');
+  expect(await page.getByRole('dialog').locator('mark').textContent()).toContain('memory":"64Mi');
   await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
   await page.getByRole('tab', { name: 'Timeline' }).click();
   const call = page

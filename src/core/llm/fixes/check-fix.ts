@@ -9,7 +9,7 @@ import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnos
 import type { LlmFacts } from '../../../contracts/llm/facts.ts';
 import type { ProposedStep } from '../../../contracts/llm/investigation.ts';
 import { commandActionId } from '../../../contracts/remediation/command.ts';
-import { describeInput, type PlanInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
+import type { PlanInput, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
 import { summarizeSafety } from '../../../contracts/remediation/safety.ts';
 import { patchActionId, sequenceActionId } from '../../../contracts/remediation/sequence.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
@@ -51,8 +51,6 @@ export interface AcceptedFix {
   facts: Pick<LlmFacts, 'edited' | 'unlinked'>;
   /** The changes that it may reverse. */
   suspects: Suspect[];
-  /** What the plan would do: its diff or its steps, and what its approver is asked. */
-  details: string[];
 }
 
 type Step = SourcedCall & { target: Target; suspect?: Suspect | undefined };
@@ -181,12 +179,11 @@ function toSequence({ target }: Step, steps: readonly Step[]): SourcedCall & { t
   };
 }
 
-const acceptRunbook = ({ title, steps }: RunbookDefinition, call: SourcedCall & { target: Target }): AcceptedFix => ({
+const acceptRunbook = ({ title }: RunbookDefinition, call: SourcedCall & { target: Target }): AcceptedFix => ({
   action: { ...call, message: title, executable: true },
   targets: [call.target],
   facts: { edited: [], unlinked: [] },
   suspects: [],
-  details: [...steps.map((step, index) => `${index + 1}. ${step.name}`), 'An approver enters any missing parameter.'],
 });
 
 function checkCall(
@@ -226,17 +223,8 @@ function checkCall(
     findings: diagnosis.findings,
   });
   if ('refused' in built) return { refused: built.refused };
-  const { diff, warnings = [], action: planned, toConfirm } = built.plan;
-  const userReasons = new Set(built.plan.steps.flatMap(({ byUser }) => byUser?.reason ?? []));
-  const details = [
-    ...(call.inputs?.map((input) => `The approver is asked: ${describeInput(input)}`) ?? [diff]),
-    ...[...userReasons].map((reason) => `A user runs this change. Mendgate does not, because ${reason}.`),
-    ...warnings.map(
-      ({ message, needsConfirmation }) =>
-        `${needsConfirmation ? 'The approver confirms separately' : 'Warning'}: ${message}`,
-    ),
-  ];
+  const { action: planned, toConfirm } = built.plan;
   const { level } = summarizeSafety(built.plan);
   const offer = { ...call, level, risk: planned.risk, message: draft.title, executable: !call.inputs };
-  return { targets, facts, suspects, action: { ...offer, ...(toConfirm && { needsConfirmation: true }) }, details };
+  return { targets, facts, suspects, action: { ...offer, ...(toConfirm && { needsConfirmation: true }) } };
 }

@@ -49,7 +49,7 @@ export interface Background {
 }
 
 /** The room for evidence in characters. With the instructions and tools, a first request has at most 7,000 tokens. */
-export const maxEvidenceLength = 10_500;
+export const maxEvidenceLength = 10_200;
 const outputLength = 6000;
 const maxAlertQueries = 2;
 

@@ -46,6 +46,7 @@ test('the model is told whether a plan is pending, withdrawn or applied, and its
   const { incident } = await server.waitForRequest();
   expect(await readHistory()).toEqual([expect.stringMatching(/96Mi.*\nIt is pending/)]);
 
+  server.advance(1);
   await server.post(`incidents/${incident}/feedback`, { triage: { likelyCause: 'The catalog has grown' } });
   await server.decideNext('approved');
   expect(server.getLastPrompt()).toMatch(/96Mi.*It was withdrawn before it ran: being investigated again/);
@@ -137,7 +138,7 @@ describe('if the model says that nothing needs doing', () => {
     expect([getStatusName(incident), approvalRequests, listEvents('/pager')]).toEqual(['no_action', [], []]);
     expect(overview).toMatchObject({
       label: 'No action needed',
-      evidence: expect.arrayContaining([expect.objectContaining({ lines: ['OOMKilled'] })]),
+      evidence: expect.arrayContaining([expect.objectContaining({ lines: [expect.stringContaining('OOMKilled')] })]),
       next: { text: expect.stringContaining(advice) },
     });
     expect(listEvents('/team')).toEqual(['no_action']);

@@ -6,11 +6,14 @@ import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import type { Citation } from '../../../../src/contracts/knowledge/citation.ts';
 import { describeCandidates, listShownCandidates } from '../../../../src/core/llm/fixes/candidates.ts';
+import { investigate } from '../../../../src/core/llm/investigation/agent.ts';
 import { maxEvidenceLength } from '../../../../src/core/llm/investigation/context.ts';
 import { applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { findOpinion } from '../../../../src/core/planning/opinions.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { openOfflineLlm } from '../../../../src/runtime/local/llm.ts';
 import { diagnoseOffline, loadConfig, parseSuppliedAlerts } from '../../../../src/runtime/local/offline-diagnosis.ts';
-import { investigateOffline } from '../../../../src/runtime/local/offline-investigation.ts';
 import { answerWith, buildFinding, unknownError } from '../../../support/llm/agent-script.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import { type ScriptedRequest, startScriptedServer } from '../../../support/llm/scripted-server.ts';
@@ -74,11 +77,24 @@ describe('the size', () => {
     expect(requests[0]?.messages[0]?.text.length).toBeLessThanOrEqual(maxEvidenceLength);
   });
 
-  test('leaves the evidence its room if a metric store is connected', async () => {
+  test('leaves the evidence its room with a metric store, a database, a repository and address checks', async () => {
     const { env, requests } = await startModel();
-    const cluster = await loadShopCluster();
-    const { subject } = (await openReads({ cluster, at })).context;
-    await investigateOffline(loadConfig(undefined), env, { subject, cluster, sources: [buildMetricStore([])] });
+    const { ports, close } = openOfflineLlm(loadConfig(undefined), env);
+    onTestFinished(close);
+    const shop = await loadShopCluster();
+    const { subject } = (await openReads({ cluster: shop, at })).context;
+    const addressProber = { origin: 'the Mendgate server' } as NonNullable<Cluster['addressProber']>;
+    const database: EvidenceClient = { name: 'orders', type: 'postgres', readDatabase: () => expect.unreachable() };
+    await investigate(ports, {
+      tenant: 'test',
+      incident: 'test',
+      message: 'opening',
+      subject,
+      cluster: { ...shop, addressProber },
+      sources: [buildMetricStore([]), database],
+      code: [],
+    });
+    expect(requests[0]?.tools).toEqual(expect.arrayContaining(['metric_query', 'database', 'code', 'check_address']));
     expect(getPrefix(requests[0]).length + maxEvidenceLength).toBeLessThanOrEqual(maxRequestLength);
   });
 });

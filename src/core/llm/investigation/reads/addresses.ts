@@ -14,7 +14,7 @@ import type { AgentTool } from '../tool.ts';
 import { limitRecord, listFocusNamespaces, type ToolContext, type ToolResult, toNotice } from './reader.ts';
 
 const name = 'check_address';
-const AddressInput = z.strictObject({ address: z.string().max(300).describe('HOST:PORT, exactly as it is listed') });
+const AddressInput = z.strictObject({ address: z.string().max(300).describe('A listed HOST:PORT') });
 
 const findProber = ({ cluster, settings }: ToolContext) =>
   getAddressCheckLimit(settings) > 0 ? cluster?.addressProber : undefined;
@@ -48,9 +48,7 @@ export function createAddressTool(context: ToolContext): AgentTool<z.infer<typeo
   let remaining = getAddressCheckLimit(settings);
   return {
     name,
-    description:
-      'Resolves an external address that a workload is configured to call, connects, and reads its TLS certificate. ' +
-      `It runs from ${prober.origin}, not from a pod, and sends no request. For any other address, it lists the choices.`,
+    description: `Checks DNS, TCP and TLS of a workload's external address from ${prober.origin}, not from a pod.`,
     input: AddressInput,
     async run({ address }) {
       const cluster = createClusterState(limitRecord(context));
