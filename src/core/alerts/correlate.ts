@@ -102,6 +102,8 @@ function acceptsNewAlerts(context: IngestContext, incident: Incident, until: str
   const isProjectBound = context.project !== undefined || incident.cluster === undefined;
   if (isProjectBound && context.project !== incident.project) return false;
   if (incident.status === 'escalated') return until > context.now && context.user === undefined;
+  // Otherwise, each alert of an outage that the triage ignores would open and close an incident.
+  if (incident.closedAs === 'false_positive' && isInGroupWait(context, incident)) return true;
   // An alert that is new to a closed incident may be a different outage, so it joins only if it was already queued.
   return acceptsAlerts({ ...incident, closedAs: undefined }, context);
 }

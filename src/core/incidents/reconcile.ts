@@ -352,7 +352,8 @@ async function investigateAgain(store: Store, stored: Stored<Incident>, state: S
   const { flapping, refiredAt = [] } = stored.value;
   const returns = judgeReturns(state);
   const backoff = Math.min((incident.investigation?.number ?? 0) * backoffStepSeconds, maxBackoffSeconds);
-  const waitSeconds = Math.max(workflow.groupWaitSeconds, Math.ceil(backoff - Math.max(0, getInvestigationAge(state))));
+  const groupWaitSeconds = getGroupWaitSeconds(incident, now) || workflow.groupWaitSeconds;
+  const waitSeconds = Math.max(groupWaitSeconds, Math.ceil(backoff - Math.max(0, getInvestigationAge(state))));
   const changed = withChanges(stored, {
     // A correction was made for the earlier alerts. It must not hide or downgrade a new outage.
     correction: undefined,

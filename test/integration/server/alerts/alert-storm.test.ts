@@ -51,7 +51,11 @@ test('stores a compressed group once, and a duplicate within it once', async () 
   });
   const body = gzipSync(JSON.stringify(buildAlertmanagerPayload(...podLabels(2), ...podLabels(100))));
   expect((await server.deliver(body, { headers: { 'content-encoding': 'gzip' } })).status).toBe(202);
-  await server.drain();
+  // The investigation stores its evidence too, so only the delivery is processed.
+  await server.worker
+    .due()
+    .find(({ name }) => name === 'alert')
+    ?.run();
   expect(await server.incident()).toMatchObject({ alerts: 100 });
   expect(uploads).toBe(1);
 });
@@ -62,6 +66,7 @@ test.for(['alert_correlated', 'alerts_moved'])('merges by root cause when interr
   const byService = Array.from({ length: 70 }, (_, index) => ({ service: 'cart', route: `/${index}` }));
   const payload = buildAlertmanagerPayload(...podLabels(70), ...byService);
   await server.deliver(payload);
+  await server.until('the rest of the delivery', async () => (await server.incidents())[1]);
   const open = await investigate(server);
   expect(open).toMatchObject([{ status: 'waiting', alerts: 140, title: expect.stringContaining('shop/cart') }]);
   expect(await server.incidents()).toContainEqual(expect.objectContaining({ alerts: 0, mergedInto: open[0]?.id }));

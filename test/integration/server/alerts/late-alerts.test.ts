@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest';
+import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import type { Write } from '../../../../src/core/platform/ports/storage.ts';
 import { buildAlertmanagerPayload, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
+
+/** Makes every alert but the first a late one. */
+const config = (defaults: DefaultConfig) => ({ ...defaults, workflow: { ...defaults.workflow, groupWaitSeconds: 0 } });
 
 type Timing = 'before' | 'after';
 /** Starts a server that calls `intercept` before or after each write that logs `event`. */
@@ -32,7 +36,7 @@ async function startWithInterceptor(
       },
     },
   });
-  server = await startTestServer({ wrapPorts });
+  server = await startTestServer({ config, wrapPorts });
   return server;
 }
 
@@ -103,6 +107,7 @@ test('collects evidence again if an alert refires during collection', async () =
   let server: HttpTestServer | undefined;
   let puts = 0;
   server = await startTestServer({
+    config,
     wrapPorts: (ports) => ({
       ...ports,
       objects: {

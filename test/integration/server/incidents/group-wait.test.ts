@@ -42,6 +42,14 @@ test('from the third incident of a storm on, one without a fix is diagnosed agai
   expect(await listStatuses(), 'the storm is over').toMatchObject({ c: 'escalated', d: 'escalated' });
 });
 
+test('ignored alerts open one incident, and one that joins them is investigated', async () => {
+  const server = await startLifecycleServer();
+  for (const route of ['/a', '/b', '/c']) await server.fire({ ...cart, alertname: 'TestAlert', route });
+  await server.fire(cart);
+  const { openedAt, alerts } = await server.reach('waiting');
+  expect([alerts, secondsBetween(openedAt, server.now())]).toEqual([4, 20]);
+});
+
 test('an unattended run waits for the end of the group wait', async () => {
   const server = await startLifecycleServer({ config: autoApprove });
   await server.fire(cart);

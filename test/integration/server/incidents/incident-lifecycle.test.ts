@@ -17,8 +17,9 @@ test('investigates new alerts of an escalated incident, notifies only of news an
   const alerts = [unexplained, { ...unexplained, alertname: 'Slow' }, { ...unexplained, severity: 'critical' }];
   for (const alert of alerts) {
     await server.fire(alert);
-    expect((await server.incident()).status).toBe('open');
+    expect((await server.incident()).status).toBe(alert === unexplained ? 'escalated' : 'open');
     await server.reach('escalated');
+    await server.pass(20);
   }
   for (const alert of alerts) {
     expect((await server.incident()).status).toBe('escalated');
@@ -91,7 +92,7 @@ test.for(['incident_opened', 'incident_triaged', 'incident_diagnosed', 'plan_cre
   'nothing runs if the incident is closed after %s',
   async (event) => {
     const server = await startLifecycleServer({ config: autoApprove });
-    await server.fire(cart);
+    await server.open(cart);
     const { id } = await server.incident();
     while (!(await server.log(id)).some((entry) => entry.event === event)) {
       const [job] = server.worker.due();

@@ -127,7 +127,7 @@ async function simulateStorm(hasModel: boolean) {
   };
 }
 
-test('a busy model delays no plan, has no idle turn, and reviews the most severe incidents first', async ({
+test('a busy model delays no plan beyond the group wait, has no idle turn, and reviews the most severe incidents first', async ({
   annotate,
 }) => {
   const [without, withModel] = [await simulateStorm(false), await simulateStorm(true)];
@@ -135,5 +135,6 @@ test('a busy model delays no plan, has no idle turn, and reviews the most severe
   expect(withModel).toMatchObject({ requests: incidentCount, idleTurns: 0, overtaken: 0, errors: [] });
   expect(withModel.reviews).toBeGreaterThanOrEqual(2 * turnCount);
   expect(withModel.severities).toBeGreaterThan(1);
-  expect(withModel.medianSeconds - without.medianSeconds).toBeLessThanOrEqual(10);
+  expect(without.medianSeconds).toBeLessThanOrEqual(3);
+  expect(withModel.medianSeconds).toBeLessThanOrEqual(30);
 });

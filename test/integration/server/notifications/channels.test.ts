@@ -3,7 +3,12 @@ import { Webhook } from 'standardwebhooks';
 import { expect, test } from 'vitest';
 import { ChannelList } from '../../../../src/contracts/channels/channel.ts';
 import { addChannel, listButtons, type Receiver, setUpSlack, startReceiver } from '../../../support/server/channels.ts';
-import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import {
+  buildAlertmanagerPayload,
+  expectProblem,
+  type HttpTestServer,
+  startTestServer,
+} from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, siteUrl } from '../../../support/server/test-server.ts';
 
 const secret = `whsec_${'a'.repeat(32)}`;
@@ -164,7 +169,9 @@ test('a delivery survives a crash, and a message that keeps being refused is cou
   const receiver = await startReceiver();
   receiver.reply.status = 400;
   await addChannel(server, 'audit', secret, { type: 'webhook', url: receiver.url });
-  const { incident } = await server.openApprovalRequest();
+  // A critical incident would get a reminder in the meantime.
+  await server.deliver(buildAlertmanagerPayload({ namespace: 'shop', deployment: 'cart', severity: 'warning' }));
+  const { incident } = await server.until('a request', () => findPendingApproval(server));
   await server.until('four attempts', async () => receiver.received[3]);
   expect(await readStatus(server)).toMatchObject({ health: { dropped: { incident, total: 1 } }, retrying: [] });
 });
