@@ -88,6 +88,8 @@ test('the recording declines after someone has pinned a wrong edition, which doe
     ],
     { manager: 'kubectl-edit', dryRun: false },
   );
+  // The new pods must have crashed before the evidence is collected.
+  server.advance(20);
   const { incident, reasoning } = await investigate(server);
   expect(incident.health).toBe('unhealthy');
   expect(reasoning?.investigation?.steps).toMatchObject([{ reason: expect.stringContaining('No reply was recorded') }]);

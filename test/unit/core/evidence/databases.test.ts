@@ -19,6 +19,7 @@ import { listDatabaseGaps } from '../../../../src/core/evidence/databases/server
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { collectInitialObservations } from '../../../../src/core/llm/investigation/context.ts';
 import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { activity, addresses, databaseClients, databasePath } from '../../../support/builders/databases.ts';
@@ -185,7 +186,7 @@ describe('the catalog of a database', () => {
       queryCatalog: async () => ({ is: 'rows', columns: [{ name: 'a' }], rows: [['a row']], isCut: false }),
       ...rest,
     };
-    const reader = createFakeCluster({ fixtures: databaseClients });
+    const reader = createFakeCluster({ fixtures: databaseClients }) as Cluster;
     const { context, run, getOverview } = await openReads({ cluster: reader, at, sources: [source], ...options });
     if (identity === external)
       context.subject.clusterState.databases = [{ ...external, result: activity([]), catalog }];
