@@ -18,7 +18,7 @@ import { listPendingApprovals } from '../../../support/server/pending-approvals.
 import { shortLogs } from '../../../support/server/short-logs.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 
-/** `docs/performance.md` has the result for 200. */
+/** `docs/performance.md` has the result. */
 const incidentCount = Number(process.env.MENDGATE_TEST_STORM_INCIDENTS ?? 16);
 const gapSeconds = 0.6;
 const modelSeconds = 60;
