@@ -125,13 +125,14 @@ test("whoever reviews a triage gets the model's, which the investigation's then 
   expect([(await getDetails(server)).reasoning?.triage?.summary, requests.length]).toEqual([summary, 2]);
 });
 
-test('in a storm, the model is not asked about every incident before the group wait has ended', async () => {
+test('in a storm, the third and later incidents ask the model only after their group wait', async () => {
   const { server, requests } = await start({ configure: ({ llm }) => Object.assign(llm.agent, { maxConcurrent: 9 }) });
   const namespaces = ['a', 'b', 'c', 'd', 'e'];
   for (const namespace of namespaces) await server.deliver(buildAlertmanagerPayload({ namespace, deployment: 'api' }));
   await server.drain();
-  expect(requests).toEqual([]);
-  await server.until('the requests', async () => requests.length >= namespaces.length || undefined);
+  const countAsked = () => new Set(requests.map(({ messages }) => messages[0]?.text)).size;
+  expect(countAsked()).toBe(2);
+  await server.until('the other requests', async () => countAsked() === namespaces.length || undefined);
 });
 
 describe('a later message', () => {

@@ -211,8 +211,9 @@ describe('prompts', () => {
     await server.openApprovalRequest();
     const { observations } = server.getLastInput();
     const sources = observations.map(({ from }) => from).join('\n');
-    for (const source of ['pod status', 'rule-based diagnosis', 'logs of pod', 'similar past fix', 'knowledge graph'])
+    for (const source of ['pod status', 'rule-based diagnosis', 'logs of pod', 'knowledge graph'])
       expect(sources).toContain(source);
+    expect(sources).toMatch(/^incident: KubePodCrashLooping .*: recovered$/m);
     // Users see these labels above the model's quotes.
     expect(sources).not.toContain('most important first');
     expect(observations.at(-1)?.text).toContain(text);
