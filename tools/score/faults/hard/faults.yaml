@@ -447,7 +447,7 @@ faults:
     setup:
       - object: ConfigMap/mariadb-config
         path: [data, my.cnf]
-        replace: [lock_wait_timeout, "max_join_size = 5000\nlock_wait_timeout"]
+        replace: [lock_wait_timeout, "max_join_size = 1000\nlock_wait_timeout"]
     good:
       - object: ConfigMap/wordpress-site
         path: [data, httpd.conf]
