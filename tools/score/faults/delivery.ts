@@ -118,9 +118,14 @@ const openHelm: OpenPipeline = async (tools, namespaces) => {
   let revision = 0;
   return createPipeline(tools, namespaces, {
     async release(manifests) {
+      // As in most charts, Secrets have a template of their own. A reader may be refused a file that has one.
+      const { secrets = [], others = [] } = Object.groupBy(manifests, ({ kind }) =>
+        kind === 'Secret' ? 'secrets' : 'others',
+      );
       const files = {
         'Chart.yaml': formatYaml({ apiVersion: 'v2', name, version: `1.${revision++}.0` }),
-        'templates/all.yaml': manifests.map(formatTemplate).join('---\n'),
+        'templates/all.yaml': others.map(formatTemplate).join('---\n'),
+        'templates/secrets.yaml': secrets.map(formatTemplate).join('---\n'),
       };
       for (const [path, text] of Object.entries(files)) {
         mkdirSync(dirname(join(chart, path)), { recursive: true });

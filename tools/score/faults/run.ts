@@ -188,6 +188,8 @@ export async function runCases(
         { kinds, isReadOnly },
       );
   await using testbed = await startTestbed(kubeconfig, servers, server);
+  // Otherwise the first responders could get their repository only after their alert.
+  if (model) await testbed.getGitea();
   const schedule = options.disturbanceKinds && new DisturbanceSchedule(seed, options.disturbanceKinds);
   await using _disturber = schedule && startDisturber(schedule, testbed.monitoring, log);
   const caseFolder = join(directory, 'cases');
