@@ -133,6 +133,16 @@ describe('the onset', () => {
     expect(JSON.stringify(overview)).not.toMatch(new RegExp(`compact-files|${canary}`));
   });
 
+  test('does not say that no Job ran if the list of Jobs was cut', async () => {
+    const shop = await loadShopCluster();
+    const list: Cluster['list'] = (kind, namespace, options) => {
+      if (kind === 'Job') options?.limit?.onCut();
+      return shop.list(kind, namespace, options);
+    };
+    const overview = await (await openReads({ cluster: { ...shop, list }, at, ownership })).getOverview({ alerts });
+    expect(overview['other namespaces near the onset']).toBe('Not all Jobs could be listed.');
+  });
+
   test('has an object that was created or deleted on its own, and only counts those of an installation', async () => {
     const toChange = (kind: string, path: string, type: Change['type'], minutes: number): Change => {
       const [namespace, name = ''] = path.split('/');

@@ -67,7 +67,7 @@ export async function describeCluster(
   const starts = focus.newcomers.map(({ description }) => description);
   const nothingElse = elsewhere.areJobsKnown
     ? 'No Job ran there, and no change is known.'
-    : 'Jobs could not be listed.';
+    : 'Not all Jobs could be listed.';
   const signals = describeSignals(record);
   return {
     activity: [

@@ -53,9 +53,9 @@ export async function readOnset(reader: ScopedReader, onsets: readonly Instant[]
 
   const [history, ...lists] = await Promise.all([
     reader.read({ verb: 'signals', of: 'changes' }),
-    ...(['Job', 'CronJob'] as const).map(async (kind) => (await reader.search({ kind, isBrief: true })).result),
+    ...(['Job', 'CronJob'] as const).map((kind) => reader.search({ kind, isBrief: true })),
   ]);
-  const objects = lists.flatMap((result) => (result.is === 'objects' ? result.objects : []));
+  const objects = lists.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
   const runs = [...Map.groupBy(selectNear(listRuns(objects, subject.scope.namespace)), ({ object }) => object).values()]
     .flatMap(([closest]) => closest ?? [])
     .sort((a, b) => Number(b.isRelated) - Number(a.isRelated));
@@ -76,7 +76,8 @@ export async function readOnset(reader: ScopedReader, onsets: readonly Instant[]
       return result.is === 'object' ? [result.object] : [];
     }),
   );
-  return { lines, jobs: jobs.flat(), areJobsKnown: lists.every(({ is }) => is !== 'unknown') };
+  const areJobsKnown = lists.every(({ result, isCut }) => result.is !== 'unknown' && !isCut);
+  return { lines, jobs: jobs.flat(), areJobsKnown };
 }
 
 /** Lists the runs of Jobs under their CronJobs. A CronJob also knows the time of its last run if that Job was deleted. */
