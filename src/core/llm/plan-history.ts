@@ -22,6 +22,9 @@ interface Passage {
   text: string;
 }
 
+/** The label of the passage about each plan. */
+export const earlierPlanLabel = 'earlier plan';
+
 const maxPlans = 10;
 const maxOutputs = 3;
 const maxPartLength = 500;
@@ -62,7 +65,7 @@ export function describePlans(history: PlanHistory, sendLogs: boolean): Passage[
         ? describeRun(proposal, history, sendLogs)
         : [describeWait(proposal, history, sendLogs)]),
     ];
-    return { from: 'earlier plan', text: maskText(lines.join('\n')) };
+    return { from: earlierPlanLabel, text: maskText(lines.join('\n')) };
   });
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../client.ts';
 import { isOutage, isTooLong, type ModelAttempt, tryModels } from '../fallback.ts';
 import { findOutage } from '../ping.ts';
+import { earlierPlanLabel } from '../plan-history.ts';
 import { listLatestWaits, selectDelay } from './backoff.ts';
 import {
   appendEntry,
@@ -232,13 +233,20 @@ function findLimit({ context }: Run<unknown>, own: readonly ConversationEntry[])
   return selectEntries(own, 'results').find(({ limit }) => limit !== undefined)?.limit;
 }
 
+/** A check stops at the first fault of a plan, so a correction that is refused for a new reason earns one further attempt. */
+function mayCorrect(answers: readonly { problems: string[] }[], maxRepairs: number): boolean {
+  const [previous, last] = answers.slice(-2).map(({ problems }) => problems.join('\n'));
+  const hasNewReason = last !== undefined && last !== previous;
+  return answers.length <= maxRepairs + Number(hasNewReason);
+}
+
 /** Decides whether the model has had its last reply. */
 function findEnding(run: Run<unknown>, own: readonly ConversationEntry[]): EntryOf<'end'> | undefined {
   const { settings, request } = run.context;
   const limit = findLimit(run, own);
   const answers = listAnswers(own);
   const ended = { type: 'end', status: limit ?? 'answered' } as const;
-  if (answers.at(-1)?.problems.length === 0 || answers.length > settings.maxRepairs) return ended;
+  if (answers.at(-1)?.problems.length === 0 || !mayCorrect(answers, settings.maxRepairs)) return ended;
   const results = selectEntries(own, 'results');
   const sinceLimit = results.filter((entry) => entry.limit !== undefined).length - 1;
   if (sinceLimit <= settings.maxRepairs) return undefined;
@@ -278,10 +286,9 @@ async function createMessage(
   const at = clock.now();
   const { id, input, observe, access } = request.message;
   const { results, unchanged } = selectNews((await observe?.()) ?? [], entries);
-  const observations = toObservations(results, entries);
   const { reading, total } = getLimitBytes(context);
   const room = Math.min(reading, total - countJsonBytes(listObservations(entries)));
-  while (observations.length > 0 && countJsonBytes(observations) > room) observations.pop();
+  const observations = fitObservations(results, entries, room);
   const seconds = secondsBetween(at, clock.now());
   return {
     type: 'message',
@@ -295,6 +302,18 @@ async function createMessage(
     ...(access !== undefined && { access }),
     ...(parent && { parent }),
   };
+}
+
+/** Leaves out the last results until the rest fit in `room` bytes. Rejections and verdicts are the last to go. */
+function fitObservations(
+  results: Omit<Observation, 'id'>[],
+  entries: readonly ConversationEntry[],
+  room: number,
+): Observation[] {
+  const observations = toObservations(results, entries);
+  if (results.length === 0 || countJsonBytes(observations) <= room) return observations;
+  const omitted = results.findLastIndex(({ from }) => from !== earlierPlanLabel);
+  return fitObservations(results.toSpliced(Math.max(0, omitted), 1), entries, room);
 }
 
 async function requestReply(run: Run<unknown>, own: readonly ConversationEntry[]): Promise<ConversationEntry> {

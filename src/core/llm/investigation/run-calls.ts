@@ -20,7 +20,7 @@ export interface AnswerFormat<Answer> {
   schema: z.ZodType<Answer>;
   /** Set if the model writes a shorter form, from which the answer is made. */
   written?: { schema: z.ZodType; complete(written: unknown, observations: readonly Observation[]): Answer };
-  /** Returns a sentence for each part that is rejected. The model may correct them `maxRepairs` times. */
+  /** Returns a sentence for each part that is rejected. The model is told, and may correct them. */
   check?(answer: Answer, observations: readonly Observation[]): readonly string[] | Promise<readonly string[]>;
   /** If no answer is free of problems, the one with the highest score is returned, and of those the latest. */
   score?(answer: Answer, observations: readonly Observation[]): Promise<number>;

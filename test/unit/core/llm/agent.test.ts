@@ -372,6 +372,27 @@ describe('bad replies', () => {
     expect(await run()).toMatchObject({ status, answer: { causes: ['a', 'zebra'] }, problems: ['zebra is invented'] });
   });
 
+  test.each([
+    ['a new reason', ['yak', 'zebra', 'a'], 3, []],
+    ['a new reason each time', ['yak', 'zebra', 'gnu', 'a'], 3, ['gnu is invented']],
+    ['the same reason', ['yak', 'yak', 'a'], 2, ['yak is invented']],
+  ])('limits the corrections of answers that are refused for %s', async (_, causes, answers, problems) => {
+    const { run, requests } = await setUp([{ calls: [read('a')] }, ...causes.map((cause) => answer(cause))]);
+    expect(await run()).toMatchObject({ status: 'answered', problems });
+    expect(requests).toHaveLength(1 + answers);
+  });
+
+  test('keeps a rejection in a message whose evidence does not fit', async () => {
+    const { run, requests } = await setUp([answer()]);
+    const logs = Array.from({ length: 12 }, (_, n) => ({ from: `log ${n}`, text: ' ab'.repeat(5000) }));
+    const results = [...logs, { from: 'earlier plan', text: 'An approver rejected it.' }];
+    const observe = async () => results.map((result) => ({ type: 'context' as const, ...result }));
+    await run({ message: { id: 'opening', input: {}, observe } });
+    const sent = readAgentInput(requests[0] ?? expect.unreachable())?.observations.map(({ from }) => from);
+    expect(sent).toEqual(expect.arrayContaining(['log 0', 'earlier plan']));
+    expect(sent).not.toContain('log 11');
+  });
+
   test('gives up on a model that never answers', async () => {
     const { run, requests, reads } = await setUp([{ calls: [read('a')] }]);
     expect(await run()).toMatchObject({
