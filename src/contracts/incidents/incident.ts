@@ -127,7 +127,7 @@ export const Incident = z.strictObject({
       number: z.int(),
       execution: z.string(),
       startedAt: Instant,
-      /** Set if it only repeats the first one, with all that has arrived during the group wait. */
+      /** Set if it only repeats an earlier one, with all that has arrived during the group wait. */
       isForGroup: z.literal(true).optional(),
     })
     .optional(),

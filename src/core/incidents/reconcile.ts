@@ -245,10 +245,10 @@ function decide(state: State): NextStep {
   return awaitsDisturbedFix(state) ? 'later' : 'investigate';
 }
 
-/** Whether the first investigation has ended without a plan, and has missed only alerts of the group wait. */
+/** Whether an investigation has ended without a plan, and has missed only alerts of the group wait. */
 function needsGroupInvestigation(incident: Incident): boolean {
   const { status, investigation, remediations, dirty, hasGroupedAlerts, lastAlertAt = '', groupWaitEndsAt } = incident;
-  if (status !== 'escalated' || investigation !== undefined || remediations.length > 0) return false;
+  if (status !== 'escalated' || investigation?.isForGroup || remediations.length > 0) return false;
   return (dirty || hasGroupedAlerts === true) && groupWaitEndsAt !== undefined && lastAlertAt < groupWaitEndsAt;
 }
 

@@ -261,7 +261,7 @@ export async function buildClosing(
 type Restart = {
   reason: string;
   waitSeconds?: number;
-  isForGroup?: true;
+  isForGroup?: true | undefined;
   input?: Record<string, Json>;
   bandOverride?: Incident['bandOverride'];
 };

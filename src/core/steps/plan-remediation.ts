@@ -73,13 +73,13 @@ async function buildCorrection(
   drafts: readonly Draft[],
   { now, state: { conversation, correction, followUp } }: Input,
 ): Promise<Transition | undefined> {
-  const { diagnosis, bandOverride } = stored.value;
+  const { diagnosis, bandOverride, investigation } = stored.value;
   const answer = conversation?.result?.answer;
   const recommended = findRecommended(diagnosis?.findings ?? []);
   const refusals = listRefusals(drafts.filter(({ finding }) => recommended && isRecordOf(finding, recommended)));
   if (answer === undefined || correction || refusals.length === 0) return undefined;
   const input = { correction: { answer, refusals }, ...(followUp && { followUp: Json.parse(followUp) }) };
-  const restart = { reason: "the LLM's plan was refused", input, bandOverride };
+  const restart = { reason: "the LLM's plan was refused", input, bandOverride, isForGroup: investigation?.isForGroup };
   return buildNextInvestigation(store, stored, restart, fromStep('plan-remediation', now));
 }
 

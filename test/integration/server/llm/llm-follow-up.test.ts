@@ -14,7 +14,8 @@ import {
   startWithModel,
 } from '../../../support/llm/model-server.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
-import { expectProblem } from '../../../support/server/http.ts';
+import { type Receiver, setUpSlack } from '../../../support/server/channels.ts';
+import { buildAlertmanagerPayload, expectProblem } from '../../../support/server/http.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';
 import { findEndedIncident, findPendingApproval, tenant, tokenFor } from '../../../support/server/test-server.ts';
 
@@ -335,6 +336,28 @@ test('a model that insists on a rejected fix gets no further request, and the es
   expect((await getDetails(server)).overview.done.join(' ')).toMatch(
     /was rejected.*After another investigation.*has already been rejected/,
   );
+});
+
+test('an alert of the group wait is investigated after a refused correction, and only edits the escalation', async () => {
+  let slack: Receiver | undefined;
+  const labels = { namespace: 'shop', deployment: 'cart' };
+  const server = await startWithModel({
+    answers: [setMemory('128Mi')],
+    async prepare(started) {
+      slack = await setUpSlack(started);
+    },
+  });
+  await server.decideNext('rejected');
+  await server.finish();
+  await server.drain();
+  const posted = slack?.bodies('/chat.postMessage').length;
+  await server.deliver(buildAlertmanagerPayload({ ...labels, alertname: 'Down' }));
+  await server.drain();
+  server.advance(20);
+  await server.drain();
+  const { status, triage } = await server.incident();
+  expect([status, triage?.summary]).toEqual(['escalated', expect.stringContaining('Down')]);
+  expect(slack?.bodies('/chat.postMessage').length).toBe(posted);
 });
 
 test.each([1, 2, 3])('a model with ever new fixes gets %i plans at that limit', async (maxAttempts) => {
