@@ -63,11 +63,14 @@ const checkPagerCommands: Check = ({ operands }) =>
     ? review('pager-command', 'The pager may run a command.')
     : allowed;
 
-/** To find its subcommand, kubectl skips the word after any switch that is not global. */
-const checkKubectlSwitches: Check = ({ operands: [first], options }) => {
-  const [last, other] = options.filter(({ index }) => index + 1 === first?.index);
-  const isGlobal = globalOptions.some(({ spellings }) => spellings.includes(last?.name ?? ''));
-  return last && !other && last.value === undefined && !isGlobal
+/** To find its subcommand, kubectl skips the word after any switch that is not global, even if that word is an option. */
+const checkKubectlSwitches: Check = ({ operands: [first, second], options }) => {
+  const last = /^(?:auth|config|rollout)$/.test(first?.text ?? '') ? second : first;
+  const leading = options.filter(({ index }) => index < (last?.index ?? 0));
+  const isGlobal = (name: string) => globalOptions.some(({ spellings }) => spellings.includes(name));
+  // Nothing is skipped after joined letters, such as `-it`.
+  const alone = [...Map.groupBy(leading, ({ index }) => index).values()].filter(({ length }) => length === 1).flat();
+  return alone.some(({ name, value }) => value === undefined && !isGlobal(name))
     ? review('unknown-option', 'The option before the subcommand can make kubectl run another one.')
     : allowed;
 };

@@ -31,6 +31,13 @@ test.each([`echo "\${u:-"$"(touch x)}"`, "find . $\\\n'-delete'", "echo $'a \\\n
   (command) => expect(guard({ command }).verdict).toBe('review'),
 );
 
+test.each([
+  'kubectl --wait -n delete get pod cart -n shop',
+  'kubectl rollout -R -n restart status deployment/cart -n shop',
+])('%s needs review, because kubectl skips the option after the switch', (command) => {
+  expect(guard({ command }).verdict).toBe('review');
+});
+
 const firstName = "kubectl get ns -o jsonpath='{.items[0].metadata.name}'";
 
 test.each([
