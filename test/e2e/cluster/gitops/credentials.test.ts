@@ -48,6 +48,12 @@ const inBase: ConfigFault['toFiles'] = (text, key) => ({
   'shop/kustomization.yaml': 'resources: [../base]\n',
 });
 
+test('a file without a credential is overridden in an overlay, with its final line break', async () => {
+  const bad = 'timeout 30\nmaxclients 2\n';
+  const { plan } = await planConfigFix({ ...fault, bad, toFiles: inBase, edits }, { searchPath });
+  expect(plan.steps[0]?.title, plan.solution).toContain('The edit is proven');
+});
+
 test('a credential is not copied from a shared base into an overlay', async () => {
   const { plan } = await planConfigFix({ ...fault, toFiles: inBase, edits }, { searchPath });
   expect(plan.solution).toContain('would copy a credential');

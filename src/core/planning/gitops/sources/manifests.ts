@@ -8,7 +8,7 @@ import { type Checkout, cannotEdit } from './checkout.ts';
 import { type Definition, findDefinition, type Layer, type Overlay } from './definitions.ts';
 import { isImage } from './images.ts';
 import { listPeers } from './release.ts';
-import { parseYaml, printYaml, setYamlValue } from './yaml.ts';
+import { endsInValue, parseYaml, printYaml, setYamlValue } from './yaml.ts';
 
 /** A place that sets a field. */
 interface Setter {
@@ -211,7 +211,7 @@ async function overrideInOverlay(
     return writeLayer(checkout, own, change.path, toPatchValue(change));
   const name = names.at(-2) ?? '';
   const target = { kind, name, ...(top.namespace === undefined && namespace !== undefined && { namespace }) };
-  const entry = { target, patch: printYaml(buildMergePatch({ apiVersion, kind, name }, [change])) };
+  const entry = { target, patch: keepLineBreak(printYaml(buildMergePatch({ apiVersion, kind, name }, [change]))) };
   const count = top.patches.length;
   await checkout.update(top.file, (text) =>
     count === 0
@@ -219,6 +219,10 @@ async function overrideInOverlay(
       : setYamlValue(text, 0, ['patches', String(count)], entry),
   );
 }
+
+/** Kustomize trims an inline patch, which would remove the final line break of a file at its end. */
+const keepLineBreak = (patch: string): string =>
+  endsInValue(patch) ? `${patch}# This comment keeps Kustomize from trimming the line break above.\n` : patch;
 
 function writeLayer(
   checkout: Checkout,
@@ -229,6 +233,7 @@ function writeLayer(
   return checkout.update(file, (text) => {
     if (inline === undefined) return setYamlValue(text, document, path, value);
     const patch = String(readField(parseYaml(text, file)[0], inline));
-    return setYamlValue(text, 0, inline, setYamlValue(patch, document, path, value));
+    const edited = setYamlValue(patch, document, path, value);
+    return setYamlValue(text, 0, inline, endsInValue(patch) ? edited : keepLineBreak(edited));
   });
 }

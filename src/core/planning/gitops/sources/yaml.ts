@@ -33,6 +33,18 @@ const maxAliases = 50;
 /** Prints a value in block style. */
 export const printYaml = (value: unknown): string => stringify(value, printOptions);
 
+/** Whether the last line break of a text belongs to a value, as it does in a literal block. */
+export function endsInValue(text: string): boolean {
+  let last: Scalar | undefined;
+  visit(parseYamlDocuments(text).documents.at(-1) ?? null, {
+    Scalar(_, node) {
+      last = node;
+    },
+  });
+  if (!last?.type?.startsWith('BLOCK')) return false;
+  return String(last.value).endsWith('\n') && text.slice(last.range?.[1]).trim() === '';
+}
+
 /** Parses every document of a file. Errors do not quote the content, which may be secret. */
 export function parseYaml(text: string, name: string): Json[] {
   const { documents } = parseYamlDocuments(text, { merge: true });
