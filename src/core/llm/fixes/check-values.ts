@@ -4,6 +4,7 @@ import { formatWords } from '../../../contracts/commands/shell.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
+import { listPlaceholders } from '../../actions/masked-text.ts';
 import type { PlanEffect } from '../../actions/safety/effect.ts';
 import { expansion, isComment, isSwitch } from '../../actions/safety/effects/assignments.ts';
 import { formatPlace } from '../../actions/safety/effects/describe-edit.ts';
@@ -41,11 +42,26 @@ export function checkValues(plan: PlanEffect, subject: InvestigationSubject): Ac
     const beneficiaries = isBinding(resource.kind) ? getSurroundings(subject).alerting : [];
     const known = readKnownNames(subject, [resource, ...beneficiaries]);
     for (const edit of group) {
+      const refusal = checkReference(plan, edit);
+      if (refusal !== undefined) return refusal;
       const unknown = listNewNames(plan, edit, subject, known).find((name) => !known.has(name));
       if (unknown !== undefined) return { refused: explain(edit, unknown) };
     }
   }
   return undefined;
+}
+
+/** Another ConfigMap or key must not bring a masked value to a variable or a file that lacks it. */
+function checkReference(plan: PlanEffect, edit: Edit): ActionRefusal | undefined {
+  if (!configMapReference.test(edit.field.schema)) return undefined;
+  const texts = listReferencedTexts(plan, edit);
+  const gainsValue = ({ before = '', after }: TextEdit) =>
+    listPlaceholders(after).some((item) => !before.includes(item));
+  if (texts !== undefined && !texts.some(gainsValue)) return undefined;
+  const problem = texts ? 'brings a masked value to a new place' : 'names a ConfigMap that was not read';
+  return {
+    refused: `the edit of ${formatPlace(edit, edit.field)} ${problem}: restore its earlier value, or give this edit \`ask: true\` so that the approver chooses the value`,
+  };
 }
 
 function explain(edit: Edit, { type, text, path = '' }: Name): string {
@@ -79,7 +95,7 @@ function listSideNames(
   if (hostField.test(field.schema) && !isOpaqueKind(resource.kind)) return listNames(field[side] ?? '', 'host');
   // Anyone who can create a ConfigMap chooses its content.
   if (configMapReference.test(field.schema))
-    return listReferencedTexts(plan, edit).flatMap((text) => listNames(text[side] ?? '', text.name));
+    return listReferencedTexts(plan, edit)?.flatMap((text) => listNames(text[side] ?? '', text.name)) ?? [];
   if (isBinding(resource.kind) && field.schema.startsWith('subjects.'))
     return /\.name(?:space)?$/.test(field.schema) ? listIdentity(field[side], resource, subject) : [];
   const structural = isOpaqueKind(resource.kind) ? listStructuralNames(edit, side, object, subject) : [];

@@ -170,10 +170,61 @@ test.each(
   });
 });
 
-test('a model cannot overwrite a variable that is masked', () => {
-  expect(plan(edit('variable', { value: 'open' }), build('variable', 'Amb3rWave5'))).toEqual({
+test.each<[string, Place, string, object]>([
+  ['overwrite a variable', 'variable', 'Amb3rWave5', { value: 'open' }],
+  ['overwrite an argument', 'argument', '--gate=Amb3rWave5', { value: '--gate=open' }],
+  ['shift a positional argument', 'argument', 'Amb3rWave5', { path: 'containers[app].args[0]' }],
+  ['rename a parent in JSON', 'variable', '{"store":{"gate":"Amb3rWave5"}}', { replace: 'store', value: 'banner' }],
+  ['change the host of a client', 'file', 'redis-cli -h db -a Amb3rWave5', { replace: 'db', value: 'stock' }],
+  ['change a data source', 'variable', `Data Source=db;Password=${password}`, { replace: '=db', value: '=stock' }],
+])('a model cannot %s that has a masked value', (_, place, text, fields) => {
+  expect(plan(edit(place, fields), build(place, text))).toEqual({
     refused: expect.stringContaining('changes a masked value'),
   });
+});
+
+const editContainer = (path: string, value?: string) =>
+  patchStep('Deployment/orders', { path: `containers[app].${path}`, ...(value && { value }) });
+
+test.for<[string, number]>([
+  ['before', 0],
+  ['with', 1],
+])('a model can remove the argument %s a masked value', ([_, index]) => {
+  const args = ['--slow', '--gate=Amb3rWave5', '--verbose'];
+  const live = withContainer({ args }) as [KubeObject];
+  const planned = requirePlan(editContainer(`args[${index}]`), live);
+  expect(run(planned, live[0], 'patch')).toEqual(withContainer({ args: args.toSpliced(index, 1) })[0]);
+  expect(JSON.stringify(presentPlan(planned))).not.toContain('Amb3rWave5');
+});
+
+const fromKey = (name: string, key: string) => ({ name, valueFrom: { configMapKeyRef: { name: 'orders', key } } });
+const withReferences = [
+  object('ConfigMap', 'orders', { data: { banner: 'hello', greeting: 'welcome', gate: 'Amb3rWave5' } }),
+  object('ConfigMap', 'billing', { data: { banner: 'Plum7Tree4' } }),
+  ...withContainer({
+    args: ['--title=shop'],
+    env: [
+      fromKey('BANNER', 'banner'),
+      fromKey('GATE', 'gate'),
+      { name: 'STORE', value: url },
+      { name: 'COPY', value: '$(STORE)' },
+    ],
+  }),
+];
+
+test.each(['STORE', 'GATE', 'COPY'])('a model cannot expand %s, which has a masked value', (name) => {
+  expect(plan(editContainer('args[0]', `--title=$(${name})`), withReferences)).toEqual({
+    refused: expect.stringContaining('which an LLM cannot write'),
+  });
+});
+
+test('a model can refer to another ConfigMap or key only if that brings no masked value', () => {
+  const refer = (field: string, value: string) =>
+    plan(editContainer(`env[BANNER].valueFrom.configMapKeyRef.${field}`, value), withReferences);
+  const refusal = { refused: expect.stringContaining('brings a masked value to a new place') };
+  expect(refer('key', 'gate')).toEqual(refusal);
+  expect(refer('name', 'billing')).toEqual(refusal);
+  expect(refer('key', 'greeting')).toHaveProperty('plan');
 });
 
 test('a model can put back the host that a release has replaced beside a password', () => {

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
 import { type Field, listFields, listKeys, toFieldId } from '../../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
+import { listPlaceholders, maskObject } from '../../masked-text.ts';
 import type { PlanEffect } from '../effect.ts';
 import { hideNumbers, listResizes } from './amounts.ts';
 import { isSwitch, listExpanded, splitName } from './assignments.ts';
@@ -64,12 +65,13 @@ export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
   // Only a user changes permissions and admission, and the rule `access` rates that.
   if (text === undefined || (isOpaqueKind(resource.kind) && findAccessProtection(resource))) return [];
   if (field.schema.endsWith('.env.*.name') && isImplied(field, plan.effects)) return [];
-  const fields = listRelatives(plan.cluster, resource).flatMap((object) => listOwnFields(object));
+  const relatives = listRelatives(plan.cluster, resource);
+  const fields = relatives.flatMap(listOwnFields);
   const isVariable = text.form === 'value' && !isOpaqueKind(resource.kind);
   const meanings: Meaning[] = [
     ...listSettingEdits(text).flatMap((setting) => judgeSetting(setting, isVariable)),
     ...(isOpaqueKind(resource.kind) ? judgeOpaqueEdit(plan, edit, text) : []),
-    ...(usesNewSecret(text, fields) ? [{ kind: 'identity', level: 'reserved' } as const] : []),
+    ...(usesNewSecret(text, relatives) ? [{ kind: 'identity', level: 'reserved' } as const] : []),
     ...judgeText(text, isCode(field) || isUsedByCode(text, fields)),
   ];
   const levels = ['reserved', 'danger', 'review'];
@@ -85,7 +87,7 @@ function findReservedByName(plan: PlanEffect, edit: Edit): ReservedKind | undefi
   if (schema.endsWith('.fieldRef.fieldPath') && after?.includes('[')) return 'identity';
   if (/\.valueFrom\.(?:field|resourceField)Ref\./.test(schema)) return findReservedSetting(listKeys(path).at(-4) ?? '');
   if (!configMapReference.test(schema)) return undefined;
-  const settings = listReferencedTexts(plan, edit).flatMap(listSettingEdits);
+  const settings = listReferencedTexts(plan, edit)?.flatMap(listSettingEdits) ?? [];
   const isReserved = (setting: SettingEdit) => judgeSetting(setting, false)[0]?.level === 'reserved';
   return findReservedSetting(settings.find(isReserved)?.name ?? '');
 }
@@ -192,19 +194,26 @@ function isUsedByCode({ form, name }: TextEdit, fields: readonly Field[]): boole
   return names.has(name);
 }
 
-/** Whether an edit expands a variable in one more place, and a Secret can be the source of that variable. */
-function usesNewSecret(text: TextEdit, fields: readonly Field[]): boolean {
+/** Whether an edit expands a variable in one more place, and that variable can hold a secret. */
+function usesNewSecret(text: TextEdit, relatives: readonly KubeObject[]): boolean {
   const replacements = compareLines(text);
   const [old, used] = (['removed', 'added'] as const).map((side) =>
     listExpanded(replacements.flatMap((item) => item[side]).join('\n')),
   );
   const count = (names: string[] = [], name: string) => names.filter((item) => item === name).length;
+  const names = new Set(used?.filter((name) => count(used, name) > count(old, name)));
+  if (names.size === 0) return false;
+  const fields = relatives.flatMap((object) => listOwnFields(maskObject(object).masked));
   const hasWholeSecret = fields.some(({ schema }) => schema.endsWith('.envFrom.*.secretRef.name'));
-  const isFromSecret = (name: string) => {
+  for (const name of names) {
     const own = fields.filter(({ path, schema }) => /\.env\.|^data\./.test(schema) && listKeys(path).includes(name));
     // The variables of nginx and of scripts are usually in lowercase.
-    if (own.length === 0) return hasWholeSecret && /^[A-Z][A-Z\d_]+$/.test(name);
-    return own.some(({ schema }) => schema.includes('.secretKeyRef.'));
-  };
-  return (used ?? []).some((name) => count(used, name) > count(old, name) && isFromSecret(name));
+    if (own.length === 0 && hasWholeSecret && /^[A-Z][A-Z\d_]+$/.test(name)) return true;
+    for (const { schema, text: value } of own) {
+      if (schema.includes('.secretKeyRef.') || listPlaceholders(value).length > 0) return true;
+      // A variable can have its value from a key of a ConfigMap, or from other variables.
+      for (const source of schema.endsWith('.configMapKeyRef.key') ? [value] : listExpanded(value)) names.add(source);
+    }
+  }
+  return false;
 }

@@ -9,7 +9,7 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
 import { dropPseudonyms, listPlaceholders } from '../../masked-text.ts';
 import { compareLines, type FieldEdit, type ObjectVersions } from './field-edits.ts';
-import { movesMaskedValue } from './masked-places.ts';
+import { movesMaskedValue, type ServiceTest } from './masked-places.ts';
 
 /** Shows the characters that a terminal or browser would hide, or that would reorder the text. */
 export const escapeHidden = (text: string): string =>
@@ -58,13 +58,15 @@ export const revealsSecret = ({ versions }: FieldEdit): boolean =>
   versions !== undefined && maskVersions(versions).revealsSecret;
 
 /** Whether a step overwrites a masked value in a field that stays, or gives one another key or destination. */
-export function changesSecret({ id, path, versions }: FieldEdit): boolean {
+export function changesSecret({ id, path, versions }: FieldEdit, isService: ServiceTest): boolean {
   if (versions === undefined) return false;
   const { before, after } = maskVersions(versions);
-  const [old = [], kept = []] = [before, after].map((fields) => listPlaceholders(fields.get(id)?.text));
-  // Removing an element of a list moves the others, so the same position does not mean the same field.
-  const isOverwritten = after.has(id) && !path.some(isPosition) && old.some((item) => !kept.includes(item));
-  return isOverwritten || movesMaskedValue(before, after);
+  // The elements of a list move when one is added or removed, so the same position does not mean the same field.
+  const canMove = path.some(isPosition);
+  const isRemoved = canMove ? after.size < before.size : !after.has(id);
+  const kept = listPlaceholders(canMove ? [...after.values()].map(({ text }) => text) : after.get(id)?.text);
+  const isOverwritten = !isRemoved && listPlaceholders(before.get(id)?.text).some((item) => !kept.includes(item));
+  return isOverwritten || movesMaskedValue(before, after, isService);
 }
 
 /** A new text in the form of a pseudonym would be shown as `secret:redacted`. */
@@ -102,10 +104,10 @@ const spellEmpty = (text: string | undefined, field: Field | undefined): string 
  * @returns Undefined in the same cases as {@link quoteEdit}.
  */
 export function quoteCommand(edit: FieldEdit, objects: ObjectVersions, isTyped: boolean): string | undefined {
-  if (imitatesMask(edit)) return undefined;
   const [old, updated] = [listFields(objects.before), listFields(objects.after)];
   const owner = edit.path.slice(0, -2);
   const [before, after] = [listCommandWords(old, owner), listCommandWords(updated, owner)];
+  if (imitatesMask({ before: before.words.join(' '), after: after.words.join(' ') })) return undefined;
   // One list is masked, because a secret in `args` can follow its flag in `command`.
   const toObject = (args: string[]): KubeObject => ({ apiVersion: '', kind: '', metadata: { name: '' }, args });
   const masked = maskVersions({ before: toObject(before.words), after: toObject(after.words) });

@@ -65,18 +65,29 @@ export function readTextEdit(
 /** Matches the fields with which a pod names a ConfigMap, or one of its keys. */
 export const configMapReference = /\.configMap(?:(?:Key)?Ref)?\.(?:name|key)$/;
 
-/** Lists the texts that a pod gets in place of others, because an edit makes it read another ConfigMap or key. */
-export function listReferencedTexts({ objects, cluster, getAfter }: PlanEffect, { field, resource }: Edit): TextEdit[] {
+/**
+ * Lists the texts that a pod gets in place of others, because an edit makes it read another ConfigMap or key.
+ *
+ * @returns Undefined if that ConfigMap was not read.
+ */
+export function listReferencedTexts(
+  { objects, cluster, getAfter }: PlanEffect,
+  { field, resource }: Edit,
+): TextEdit[] | undefined {
+  if (field.after === undefined) return [];
   const versions = objects.find((item) => toObjectKey(item.before) === toTargetKey(resource)) ?? field.versions;
-  function readData(object: KubeObject | undefined, get: PlanEffect['getAfter']): Record<string, unknown> {
+  function readData(object: KubeObject | undefined, get: PlanEffect['getAfter']): Record<string, unknown> | undefined {
     const read = (key: string) => listFields(object).get(toFieldId(field.path.with(-1, key)))?.text;
     const found = get({ kind: 'ConfigMap', namespace: resource.namespace, name: read('name') ?? '' });
+    if (found.is !== 'found' && found.is !== 'absent') return undefined;
     const [data, key] = [asRecord(found.is === 'found' && found.object.data), read('key')];
     // A variable gives the value of a key its own name.
     return key === undefined ? data : { [listKeys(field.path).at(-4) ?? key]: data[key] ?? '' };
   }
-  const old = readData(versions?.before, (ref) => cluster.get(ref));
-  return Object.entries(readData(versions?.after, getAfter)).map(([name, value]) => {
+  const old = readData(versions?.before, (ref) => cluster.get(ref)) ?? {};
+  const updated = readData(versions?.after, getAfter);
+  if (updated === undefined) return undefined;
+  return Object.entries(updated).map(([name, value]) => {
     const [before, after] = [Object.hasOwn(old, name) ? String(old[name]) : undefined, String(value)];
     return { form: after.includes('\n') ? 'file' : 'value', name, before, after };
   });

@@ -9,6 +9,7 @@ import {
   isRestored,
   isTrusted,
 } from '../../../../contracts/remediation/value-source.ts';
+import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { listAllContainers } from '../../workloads/workload.ts';
@@ -57,7 +58,9 @@ function checkEdit(plan: PlanEffect, effect: Edit): Objection[] {
     return refuse(
       `the edit of ${place} would show a value that is masked now: keep the text that marks it as a secret`,
     );
-  if (source === 'llm' && changesSecret(field))
+  const isService = (host: string) =>
+    resolveAddress(plan.cluster, { text: host, host }, effect.resource.namespace).to === 'service';
+  if (source === 'llm' && changesSecret(field, isService))
     return refuse(
       `the edit of ${place} changes a masked value, its key or its host: restore the earlier text, or give this edit \`ask: true\` so that the approver chooses it`,
     );
