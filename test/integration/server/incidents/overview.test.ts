@@ -140,3 +140,13 @@ test('rules out no change, and nothing from before the last alert', async () => 
   expect((await escalate('Second')).ruledOut).toEqual([]);
   server.errors.length = 0;
 });
+
+test("the next commands name the cluster's configured context", async () => {
+  const server = await startLifecycleServer({
+    wrapPorts: (ports) => ({ ...ports, inventory: { ...ports.inventory, clusters: [{ id: 'demo', context: 'eu' }] } }),
+  });
+  await server.fire(unexplained);
+  const { id } = await server.reach('escalated');
+  const { overview } = IncidentDetails.parse(await server.get(`incidents/${id}`));
+  expect(overview.next.commands).toContainEqual(expect.stringMatching(/^kubectl --context eu /));
+});
