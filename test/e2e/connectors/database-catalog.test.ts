@@ -149,6 +149,9 @@ describe.each([
       'SELECT pg_sleep(60)',
       'SELECT pg_terminate_backend(pid) FROM pg_stat_activity',
     ],
+    hiddenSetting: "SELECT 1 FROM pg_settings WHERE name = 'hba_file' AND reset_val::int > 0",
+    mixed:
+      "SELECT prosrc FROM pg_proc WHERE proname = 'audit' UNION ALL SELECT replace('a', 'a', 'b') UNION ALL SELECT 'c'",
     endless: 'SELECT count(*) FROM pg_attribute a, pg_attribute b, pg_attribute c, pg_attribute d',
     many: 'SELECT attname FROM pg_attribute LIMIT 5000',
   },
@@ -178,11 +181,15 @@ describe.each([
       'SELECT sleep(60)',
       'KILL 1',
     ],
+    hiddenSetting: `SELECT 1 FROM information_schema.global_variables
+      WHERE variable_name = 'datadir' AND 9223372036854775807 + (variable_value LIKE '/%') > 0`,
+    mixed:
+      "SELECT event_definition FROM information_schema.events UNION ALL SELECT replace('a', 'a', 'b') UNION ALL SELECT 'c'",
     endless:
       'SELECT max(a.table_name || b.table_name || c.table_name) FROM information_schema.columns a, information_schema.columns b, information_schema.columns c',
     many: 'SELECT column_name FROM information_schema.columns LIMIT 5000',
   },
-] as const)('$type', ({ type, dialect, error, collected, asked, attempts, endless, many }) => {
+] as const)('$type', ({ type, dialect, error, collected, asked, attempts, hiddenSetting, mixed, endless, many }) => {
   const superuser = openSource(type, { isSuperuser: true });
 
   test('a model is shown the likely causes at once, and can query the catalog and read the sessions twice', async () => {
@@ -212,6 +219,14 @@ describe.each([
   test('a superuser cannot read rows, write or sleep either', async () => {
     for (const sql of attempts) expect(await superuser.query(sql), sql).toMatch(/^refused: .*(?:Use|Write|has) /);
     expect(await servers[type].sql('SELECT min(card) FROM orders')).toBe(card);
+  });
+
+  test('a condition that fails reveals nothing about a hidden setting', async () => {
+    expect(await superuser.query(hiddenSetting)).toBe('');
+  });
+
+  test('a result can list definitions among other values', async () => {
+    expect(await superuser.query(mixed)).toMatch(/^(?:BEGIN|DELETE) .*\nb\nc$/);
   });
 
   test('text stays text, and a comment is not sent', async () => {

@@ -18,6 +18,7 @@ import {
   Refusal,
   type Relation,
   splitNames,
+  subqueryRows,
   type Value,
 } from './dialect.ts';
 import {
@@ -51,7 +52,7 @@ interface Table {
 
 interface Scope {
   /** Shared by all scopes of a statement. */
-  statement: { dialect: Dialect; relations: Relation[]; tableCount: number };
+  statement: { dialect: Dialect; relations: Relation[]; tableCount: number; valueCount: number };
   /** The query's own items in `FROM`. */
   tables: Table[];
   /** Those of the enclosing queries, nearest first. */
@@ -60,9 +61,7 @@ interface Scope {
 }
 
 /** The bounds of a query. A common table expression counts each time that it is used. */
-export const queryBounds = { length: 3000, tables: 12, rows: 100 };
-/** A subquery with a limit is not merged into its parent, which would copy its expressions to each place that uses them. */
-const subqueryRows = 2 ** 31 - 1;
+export const queryBounds = { length: 3000, tables: 12, values: 300, rows: 100 };
 
 /**
  * Checks a query, which is standard SQL for every engine. The statement returns at most one row more than the bound.
@@ -76,9 +75,12 @@ export async function compileQuery(text: string, dialect: Dialect): Promise<Comp
     refuseStatement(toMendgateError(error).message, dialect),
   );
   if (second !== undefined) throw new Refusal('A query is one statement. Make one call for each, in the same reply.');
-  const statement = { dialect, relations: [], tableCount: 0 };
+  const statement = { dialect, relations: [], tableCount: 0, valueCount: 0 };
   const scope: Scope = { statement, tables: [], outerTables: [], commonTables: new Map() };
-  const { sql, columns } = compileSelect(requireSelect(first?.stmt, dialect), scope, queryBounds.rows + 1);
+  const { sql, columns } = compileSelect(requireSelect(first?.stmt, dialect), scope, {
+    maxRows: queryBounds.rows + 1,
+    isReturned: true,
+  });
   return { sql, columns: columns.map(({ name, masked }) => ({ name, masked })), relations: statement.relations };
 }
 
@@ -89,7 +91,12 @@ function refuseStatement(problem: string, { relations }: Dialect): never {
 const requireSelect = (node: Node | undefined, dialect: Dialect): SelectStmt =>
   node && 'SelectStmt' in node ? node.SelectStmt : refuseStatement('Only SELECT is allowed', dialect);
 
-function compileSelect(select: SelectStmt, outer: Scope, maxRows?: number): Select {
+/** @param isReturned - Set if the rows reach the result without being compared with each other. */
+function compileSelect(
+  select: SelectStmt,
+  outer: Scope,
+  { maxRows, isReturned = false }: { maxRows?: number; isReturned?: boolean } = {},
+): Select {
   const { withClause, sortClause = [], limitCount, limitOffset, limitOption: _, op, all, larg, rarg, ...body } = select;
   const scope = addCommonTables(withClause, {
     ...outer,
@@ -97,13 +104,10 @@ function compileSelect(select: SelectStmt, outer: Scope, maxRows?: number): Sele
     outerTables: [...outer.tables, ...outer.outerTables],
   });
   if (larg) refuseRest(body);
+  const operator = `${op?.replace('SETOP_', '')}${all ? ' ALL' : ''}`;
   const { sql, columns } =
     larg && rarg
-      ? combine(
-          `${op?.replace('SETOP_', '')}${all ? ' ALL' : ''}`,
-          compileSelect(larg, scope),
-          compileSelect(rarg, scope),
-        )
+      ? combine(operator, larg, rarg, scope, isReturned && operator === 'UNION ALL')
       : compileBody(body, scope);
   const order = sortClause.map((item) => compileSortKey(item, columns, scope));
   const limit = Math.min(getCount(limitCount) ?? subqueryRows, maxRows ?? subqueryRows);
@@ -138,9 +142,14 @@ function addCommonTables({ ctes = [], recursive }: WithClause = {}, scope: Scope
   return { ...scope, commonTables };
 }
 
-function combine(operator: string, left: Select, right: Select): Select {
+/** Removing duplicates compares rows, so it would show whether a masked value equals a guess, or sorts before it. */
+function combine(operator: string, first: SelectStmt, second: SelectStmt, scope: Scope, isReturned: boolean): Select {
+  const left = compileSelect(first, scope, { isReturned });
+  const right = compileSelect(second, scope, { isReturned });
   const columns = left.columns.map((column, index): Value => {
     const masks = [column.masked, right.columns[index]?.masked];
+    if (!isReturned && masks.some(Boolean) && !masks.every(Boolean))
+      throw new Refusal(`${column.name} is masked, so only the outermost UNION ALL can combine it with other values.`);
     return { ...column, masked: masks.includes('statement') ? 'statement' : masks.find(Boolean) };
   });
   return { sql: `(${left.sql}) ${operator} (${right.sql})`, columns };
@@ -207,6 +216,10 @@ function compileSortKey(item: Node, columns: readonly Value[], scope: Scope): st
 const getNames = (scope: Scope): Names => ({
   dialect: scope.statement.dialect,
   compileSubquery: (select) => compileSelect(select, scope),
+  countValue() {
+    if (++scope.statement.valueCount > queryBounds.values)
+      throw new Refusal(`A query can have ${queryBounds.values} columns, constants and operations.`);
+  },
   findColumn(path) {
     const [name, table] = path.toReversed();
     const tables = [...scope.tables, ...scope.outerTables];
@@ -231,7 +244,7 @@ function compileFromItem(item: Node | undefined, scope: Scope): string {
   const { subquery, lateral, alias: given } = item && 'RangeSubselect' in item ? item.RangeSubselect : {};
   if (given?.colnames) refuseSyntax('A list of column aliases');
   const select = requireSelect(subquery, scope.statement.dialect);
-  const derived = compileSelect(select, lateral ? scope : { ...scope, tables: [] }, subqueryRows);
+  const derived = compileSelect(select, lateral ? scope : { ...scope, tables: [] }, { maxRows: subqueryRows });
   return `${lateral ? 'LATERAL ' : ''}${addDerivedTable(derived, given?.aliasname ?? '', alias, scope)}`;
 }
 
@@ -250,7 +263,8 @@ function compileRelation(range: RangeVar, alias: string, scope: Scope): string {
   const written = [catalogname, schemaname, relname].filter(Boolean).join('.').toLowerCase();
   const name = (given?.aliasname ?? relname).toLowerCase();
   const common = scope.commonTables.get(written);
-  if (common) return addDerivedTable(compileSelect(common.select, common.scope, subqueryRows), name, alias, scope);
+  if (common)
+    return addDerivedTable(compileSelect(common.select, common.scope, { maxRows: subqueryRows }), name, alias, scope);
   // MySQL has `global_status` and `global_variables` in another schema than MariaDB.
   const key = written.replace(/^pg_catalog\./, '').replace(/^performance_schema\./, 'information_schema.');
   const relation = findListed(dialect.relations, key) ?? refuseStatement(`${written} cannot be read`, dialect);

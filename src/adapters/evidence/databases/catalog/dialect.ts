@@ -60,3 +60,9 @@ export const quoteList = (names: readonly string[], engine: Dialect['engine']): 
 
 /** Longer than what is shown of a definition, so that the cut cannot keep a shown credential from being recognized. */
 export const maxDefinitionLength = 8000;
+
+/**
+ * The limit of a subquery that must not be merged into its parent. The server would otherwise copy its expressions to each
+ * place that uses them, and test the parent's conditions on rows that the subquery hides, which an error can reveal.
+ */
+export const subqueryRows = 2 ** 31 - 1;

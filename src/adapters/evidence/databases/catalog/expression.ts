@@ -8,9 +8,14 @@ export interface Names {
   /** @throws Refusal if no relation in scope has such a column. */
   findColumn(path: readonly string[]): Value;
   compileSubquery(select: SelectStmt): { sql: string; columns: Value[] };
+  /** @throws Refusal if the statement has too many. Each can take the memory of a number with 131,072 digits. */
+  countValue(): void;
 }
 
 const maxBuiltLength = 1000;
+/** The arguments that a function copies many times. The server builds the whole result before it is cut. */
+const repeatedArguments: Record<string, number[]> = { replace: [2], concat_ws: [0], array_to_string: [1, 2] };
+const maxRepeatedBytes = 5;
 
 /** Returns the parts of a qualified name. Those that are not names, such as `*`, are empty. */
 export const listNames = (parts: readonly Node[] = []): string[] =>
@@ -52,6 +57,7 @@ const compileList = (nodes: readonly Node[] | undefined, names: Names, separator
 /** Writes an expression that a query may return. */
 export function compileValue(node: Node | undefined, names: Names): Value {
   if (node === undefined) return refuseSyntax('An operator without two operands');
+  names.countValue();
   if ('A_Const' in node) return compileConstant(node.A_Const, names.dialect);
   if ('ColumnRef' in node) return names.findColumn(listNames(node.ColumnRef.fields));
   if ('FuncCall' in node) return compileCall(node.FuncCall, names);
@@ -79,9 +85,10 @@ function compileOperation(node: Node, names: Names): string {
     return `${compileOperand(node.BooleanTest.arg, names)} ${node.BooleanTest.booltesttype?.replaceAll('_', ' ')}`;
   if ('SQLValueFunction' in node && /^SVFOP_CURRENT_(?:DATE|TIMESTAMP|USER)$/.test(node.SQLValueFunction.op ?? ''))
     return `${node.SQLValueFunction.op?.replace('SVFOP_', '')}`;
-  // An array of arrays could double in size with each subquery.
+  // An array of arrays could double in size with each subquery, and the text of an array of decimals can be huge.
   const elements = 'A_ArrayExpr' in node && names.dialect.engine === 'postgres' ? node.A_ArrayExpr.elements : undefined;
-  if (elements?.every((element) => 'A_Const' in element)) return `ARRAY[${compileList(elements, names)}]`;
+  if (elements?.every((element) => 'A_Const' in element && !element.A_Const.fval))
+    return `ARRAY[${compileList(elements, names)}]`;
   return refuseSyntax(`The expression ${Object.keys(node)[0]}`);
 }
 
@@ -172,6 +179,7 @@ function compileCast({ arg, typeName = {} }: TypeCast, names: Names): Value {
   const type = findListed(types, name);
   if (type === undefined) throw new Refusal(`The type ${name} is not allowed. Use ${Object.keys(types).join(', ')}.`);
   if (name === 'interval' && typeName.typmods) refuseSyntax("An interval that is not written as interval '5 minutes'");
+  if (name === 'numeric' && typeName.arrayBounds) refuseSyntax('An array of decimals');
   const value = compileValue(arg, names);
   if (value.masked && name === 'text') return value;
   if (value.literal !== undefined && !typeName.arrayBounds && /^reg(?:class|proc)/.test(name))
@@ -205,6 +213,9 @@ function compileCall(call: FuncCall, names: Names): Value {
   if (!listed.includes(name)) throw new Refusal(`The function ${name} is not allowed. Use ${listed.join(', ')}.`);
   refuseRest(rest);
   const values = args.map((arg) => compileValue(arg, names));
+  const repeated = findListed(repeatedArguments, name)?.flatMap((index) => values[index] ?? []) ?? [];
+  if (repeated.some(({ literal }) => literal === undefined || Buffer.byteLength(literal) > maxRepeatedBytes))
+    throw new Refusal(`The text that ${name} inserts must be a constant of at most ${maxRepeatedBytes} bytes.`);
   const [first] = values;
   if (first?.masked && wholeTextFunctions.includes(name)) return first;
   if (name === 'to_regclass' && first?.literal) return { name, sql: lookUpObject(first.literal, 'regclass') };

@@ -1,5 +1,5 @@
 // What may be read of the catalog of MySQL and MariaDB. It has no rows, histograms, password hashes or logs.
-import { type Dialect, quoteList, type Relation, splitNames } from './dialect.ts';
+import { type Dialect, quoteList, type Relation, splitNames, subqueryRows } from './dialect.ts';
 
 /**
  * The relations that are read through an owner's view of the same name in the schema `mendgate`. The server shows
@@ -66,7 +66,8 @@ const relations: Record<string, Relation> = {
   'information_schema.global_variables': {
     from: `(SELECT lower(variable_name) AS variable_name, variable_value FROM mendgate.global_variables
       WHERE lower(variable_name) IN (${shownTexts})
-        OR (variable_value REGEXP '^([0-9.]+|ON|OFF)$' AND lower(variable_name) NOT REGEXP 'password$|auth$|token|secret'))`,
+        OR (variable_value REGEXP '^([0-9.]+|ON|OFF)$' AND lower(variable_name) NOT REGEXP 'password$|auth$|token|secret')
+      LIMIT ${subqueryRows})`,
     columns: 'variable_name variable_value',
   },
   'information_schema.processlist': {

@@ -1,5 +1,5 @@
 // What may be read of PostgreSQL's catalog. It has no rows, sampled values, password hashes, connection strings or logs.
-import { type Dialect, quoteList, type Relation, splitNames } from './dialect.ts';
+import { type Dialect, quoteList, type Relation, splitNames, subqueryRows } from './dialect.ts';
 
 /** Any other setting whose value is a string can hold a credential, as `archive_command` and custom settings do. */
 const shownStrings = quoteList(
@@ -99,7 +99,8 @@ const relations: Record<string, Relation> = {
     from: `(SELECT name, CASE source WHEN 'session' THEN reset_val ELSE setting END AS setting, unit, context, vartype,
         nullif(source, 'session') AS source, boot_val, reset_val, pending_restart
       FROM pg_catalog.pg_settings
-      WHERE name <> 'transaction_read_only' AND (vartype <> 'string' OR lower(name) IN (${shownStrings})))`,
+      WHERE name <> 'transaction_read_only' AND (vartype <> 'string' OR lower(name) IN (${shownStrings}))
+      LIMIT ${subqueryRows})`,
     columns: 'name setting unit context vartype source boot_val reset_val pending_restart',
   },
   pg_stat_activity: {
