@@ -23,6 +23,8 @@ type Engine = keyof typeof servers;
 
 const card = '4111-1111';
 const secret = 'Zq8vLm2PxR7t';
+/** Only the code around it shows that it is one. */
+const plainSecret = 'correcthorse';
 const budget = { calls: 1, bytes: 1e6, seconds: 30 };
 
 /** Returns the first statements under a heading of the reference. */
@@ -36,7 +38,8 @@ await postgres.sql(`
   INSERT INTO orders (card) VALUES ('${card}'), ('${card}'); ANALYZE;
   CREATE USER app; GRANT ALL ON orders, carts, invoices, orders_id_seq TO app; REVOKE INSERT ON invoices FROM app;
   CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql
-    AS $$ BEGIN PERFORM pg_sleep(9); PERFORM dblink('host=a password=${secret}'); END $$;
+    AS $$ BEGIN PERFORM pg_sleep(9); PERFORM dblink('host=a password=${secret}');
+      DECLARE api_key text := '${plainSecret}'; BEGIN PERFORM pgp_sym_encrypt(NEW.card, '${plainSecret}'); END; END $$;
   CREATE TRIGGER audit_orders BEFORE INSERT OR UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION audit();
   ALTER ROLE app SET app.jwt = '${secret}'; ${readSetup('PostgreSQL')}`);
 await mariadb.sql(`
@@ -112,7 +115,7 @@ async function investigate(type: Engine, error: string, calls: object[][]) {
     'the finding',
     async () => JSON.stringify(await getDetails(server)).includes('"origin":"llm"') || undefined,
   );
-  expect(JSON.stringify(model.requests)).not.toMatch(new RegExp(`${secret}|${card}`));
+  expect(JSON.stringify(model.requests)).not.toMatch(new RegExp(`${secret}|${plainSecret}|${card}`));
   return inputs.map(({ observations }, turn) =>
     observations
       .slice(inputs[turn - 1]?.observations.length)
@@ -226,7 +229,7 @@ describe.each([
   });
 
   test('a result can list definitions among other values', async () => {
-    expect(await superuser.query(mixed)).toMatch(/^(?:BEGIN|DELETE) .*\nb\nc$/);
+    expect(await superuser.query(mixed)).toMatch(/^ ?(?:BEGIN|DELETE) .*\nb\nc$/s);
   });
 
   test('text stays text, and a comment is not sent', async () => {

@@ -9,8 +9,8 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listDeniedNames, listUsedDatabases } from '../../evidence/databases/catalog.ts';
 import { isDatabaseOnPath } from '../../evidence/databases/servers.ts';
 import type { ClusterState } from '../../evidence/types.ts';
+import { maskDefinition } from '../../platform/common/code-masking.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
-import { maskText } from '../../platform/common/masking.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { EvidenceClient, SignalBudget } from '../../platform/ports/evidence-sources.ts';
 import { type QueryContext, signalBudget, toGapReason } from './run-queries.ts';
@@ -75,7 +75,7 @@ async function addCatalog(
   }).catch((error): CatalogSummary => ({ sections: [], unread: toGapReason(error) }));
   // As in a log, a token in code has no field whose name would give it away.
   for (const entry of catalog.sections.flatMap(({ entries }) => entries))
-    entry.definition &&= maskText(entry.definition);
+    entry.definition &&= maskDefinition(entry.definition);
   return { ...read, catalog };
 }
 

@@ -18,6 +18,7 @@ import { describeDatabase, findClientWorkload, hasAddress } from '../../../evide
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { maskDefinition } from '../../../platform/common/code-masking.ts';
 import { createEvidenceRedactor } from '../../../platform/common/evidence-redactor.ts';
 import { maskText } from '../../../platform/common/masking.ts';
 import type { CatalogResult } from '../../../platform/ports/evidence-sources.ts';
@@ -175,11 +176,11 @@ async function runQuery(
   }
 }
 
-/** Writes one line for each row. A definition is masked before it is cut, and like a log, because a token in it has no name. */
+/** Writes one line for each row. A definition is masked before it is cut. */
 function renderRows({ database, columns, rows, isCut }: Extract<CatalogResult, { is: 'rows' }>): string {
   const renderValue = (value: string | null, index: number) => {
     if (value === null) return 'NULL';
-    return normalizeLine((columns[index]?.masked ? maskText(value) : value).replace(/\s+/g, ' '), maxValueLength);
+    return normalizeLine((columns[index]?.masked ? maskDefinition(value) : value).replace(/\s+/g, ' '), maxValueLength);
   };
   const count = `${isCut ? 'Only the first ' : ''}${formatCount(rows.length, 'row')}${database ? ` in database ${database}` : ''}`;
   const lines = rows.map((row) => row.map(renderValue).join(' | '));

@@ -13,7 +13,7 @@ const secretPaths = [
 const secretWord = /secret|credential|passw(?:or)?d/i;
 
 const sourceCode =
-  /\.(?:[cm]?[jt]sx?|py|rb|go|rs|java|kts?|scala|groovy|clj|c[cs]?|cpp|h|hpp|php|exs?|erl|swift|dart|lua|pl|sql|proto|graphql|vue|svelte|html|s?css|md)$/i;
+  /\.(?:[cm]?[jt]sx?|py|rb|go|rs|java|kts?|scala|groovy|gradle|clj|c[cs]?|cpp|h|hpp|php|exs?|erl|swift|dart|lua|pl|sql|proto|graphql|vue|svelte|html|s?css|md)$|(?:^|\/)Jenkinsfile$/i;
 
 const generatedPath =
   /(?:^|\/)(?:node_modules|vendor|dist|__snapshots__)\/|(?:[.-]lock(?:\.json|\.yaml|file)?|(?:^|\/)go\.sum|\.min\.(?:js|css)|\.map|\.pb\.go|_pb2\.py)$/;

@@ -11,6 +11,9 @@ test.each([
   ['a.ts', 'const DB_PASSWORD: string = "correcthorse";'],
   ['a.js', "const value = process.env.API_KEY || 'correcthorse';"],
   ['a.py', 'value = os.getenv("DB_PASSWORD", "correcthorse")'],
+  ['a.ts', 'const apiKey =\n  process.env.KEY ??\n  "correcthorse";'],
+  ['a.py', 'value = os.getenv(\n    "DB_PASS",\n    "correcthorse",\n)'],
+  ['build.gradle', 'storePassword "correcthorse"'],
   ['a.go', 'dsn := "postgres://cart:correcthorse@db/cart"'],
   ['app.properties', 'db.password=correcthorse'],
   ['deploy.yaml', 'env:\n  - name: DB_PASSWORD\n    value: correcthorse'],
@@ -25,6 +28,11 @@ test('code keeps its other values and its line numbers', async () => {
   const text = await mask('a.py', `KEY = '''${key}'''\n${code}`);
   expect(text.split('\n')[5]).toBe(code);
   expect(text).not.toContain('MIIE');
+});
+
+test('a string is not masked for the name of a secret in an earlier statement', async () => {
+  const code = 'login(user, token); open("orders-db")\ncheck(token)\nopen("carts-db")';
+  expect(await mask('a.js', code)).toBe(code);
 });
 
 test('tells files that hold secrets from code that handles them', () => {
