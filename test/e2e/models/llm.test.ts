@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { LlmCallList } from '../../../src/contracts/api/llm.ts';
-import { AgentAnswer, ProposedPlan } from '../../../src/contracts/llm/investigation.ts';
+import { WrittenAnswer } from '../../../src/contracts/llm/answer.ts';
 import { loadEntries, selectEntries } from '../../../src/core/llm/investigation/conversation.ts';
 import { buildPrompt, toToolSpec } from '../../../src/core/llm/investigation/protocol.ts';
 import { toJsonSchema } from '../../../src/core/llm/structured-output.ts';
@@ -164,13 +164,11 @@ describe.skipIf(skipReason !== undefined)('llama.cpp with SmolLM2', () => {
 
   // llama.cpp answers in prose, without an error, if it cannot compile a schema. This prompt does not mention JSON.
   const Awkward = z.object({ code: z.string().regex(/^\d+$/), text: z.string().max(50_000), count: z.int() });
-  const tools = Object.entries({ propose: z.object({ plan: ProposedPlan }), answer: AgentAnswer }).map(
-    ([name, input]) => toToolSpec({ name, description: name, input }),
-  );
+  const tools = [toToolSpec({ name: 'answer', description: 'answer', input: WrittenAnswer })];
   const toolCalls = buildPrompt([], { system: '', tools, model: 'any', protocol: 'json', isLast: false }).schema;
   test.each([
     ['tool calls', toolCalls, 'reason'],
-    ['an answer', toJsonSchema(AgentAnswer), 'reason'],
+    ['an answer', toJsonSchema(WrittenAnswer), 'statements'],
     ['patterns and large bounds', toJsonSchema(Awkward), 'code'],
   ])('the server enforces a schema with %s', async (_name, schema, firstField) => {
     const { ports, config } = connect();
