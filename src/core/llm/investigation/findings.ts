@@ -37,7 +37,7 @@ export function applyInvestigation(
   const { diagnosis } = subject;
   const { accepted, problems } = validateFinding(result.finding, result.observations, subject);
   const reasons = [...describeOutcome(result), ...problems];
-  const notes = [...reasons, ...describeGaps(result.observations)];
+  const notes = [...reasons, ...(accepted?.note ? [accepted.note] : []), ...describeGaps(result.observations)];
   if (accepted === undefined) return { ...keepRuleResult(diagnosis, reasons.join(' ')), notes };
 
   const isAdvice = role === 'advise';

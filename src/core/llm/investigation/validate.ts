@@ -42,6 +42,8 @@ export interface AcceptedFinding {
   stopgap?: Stopgap;
   /** The steps that remove the cause after a stopgap, if they passed the check. */
   lastingFix?: FindingRecord['lastingFix'];
+  /** Why those steps were left out. They are optional, so the stopgap does not wait for their correction. */
+  note?: string;
   needsNoAction?: true;
 }
 
@@ -72,8 +74,8 @@ export function validateFinding(
   const stated = toAnalysis(finding, ref, observations, subject);
   const objections = listObjections(finding, subject);
   const { candidate, fix, ...decision } = checkDecision(finding, objections, stated, subject);
-  const { problem: lastingProblem, ...lasting } = candidate || fix ? checkLastingFix(finding, stated, subject) : {};
-  const problems = [...decision.problems, ...(lastingProblem ? [lastingProblem] : [])].map(cleanProblem);
+  const { note, ...lasting } = candidate || fix ? checkLastingFix(finding, stated, subject) : {};
+  const problems = decision.problems.map(cleanProblem);
   const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
   // Verification checks the target of a plan, which need not be the object of its finding.
   const target = fix?.action.target ?? ref;
@@ -82,6 +84,7 @@ export function validateFinding(
     analysis: addFacts(stated, fix, workloads, getSurroundings(subject).cluster),
     ...(fix && { action: { ...fix.action, ...(lasting.stopgap && { stopgap: lasting.stopgap }) } }),
     ...lasting,
+    ...(note && { note: cleanProblem(note) }),
     ...(finding.needsNoAction && decision.problems.length === 0 && { needsNoAction: true as const }),
     ...(candidate && { recommended: candidate }),
     ...(finding.estimatedMinutes && !isPlanRejected && { estimatedMinutes: finding.estimatedMinutes }),
@@ -140,14 +143,14 @@ function checkLastingFix(
   { lastingFix }: ProposedFinding,
   stated: AnalysisResult,
   subject: InvestigationSubject,
-): Pick<AcceptedFinding, 'stopgap' | 'lastingFix'> & { problem?: string } {
+): Pick<AcceptedFinding, 'stopgap' | 'lastingFix' | 'note'> {
   if (lastingFix === undefined) return {};
   const remainingCause = stated.cause.title.replace(/\.$/, '');
   const stopgap = { remainingCause, lastingFix: sanitizeReply(lastingFix.advice) };
   if (lastingFix.plan.length === 0) return { stopgap };
   const reject = (reason: string) => ({
     stopgap,
-    problem: `The steps of the LLM's lasting fix were rejected: ${addPeriod(reason)}`,
+    note: `The steps of the LLM's lasting fix were rejected: ${addPeriod(reason)}`,
   });
   const fix = checkFix(lastingFix.plan, stated, subject);
   if ('refused' in fix) return reject(fix.refused);

@@ -94,6 +94,14 @@ describe('an ordinary incident', () => {
     for (const part of [summary, title, ...details.overview.done]) expect(details.summary?.text).toContain(part);
   });
 
+  test('makes no second request for a lasting fix whose steps are refused', async () => {
+    const lastingFix = { advice: 'Correct the leak.', plan: [{ action: 'unknown.action', target: null, params: {} }] };
+    const { server, requests } = await start({ finding: () => ({ lastingFix }) });
+    await server.openApprovalRequest();
+    expect((await getDetails(server)).proposals).toMatchObject([{ plan: { lastingFix: lastingFix.advice } }]);
+    expect(requests).toHaveLength(1);
+  });
+
   test('shows no triage that rests on a rejected finding', async () => {
     const statements = [{ observation: 'ZZ1', quote: '', text: 'It is invented.' }];
     const { server } = await start({ finding: () => ({ statements }) });
