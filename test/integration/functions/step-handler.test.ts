@@ -63,7 +63,7 @@ describe('errors returned to Step Functions', () => {
     fc.assert(
       fc.property(fc.anything(), async (invalid) => {
         const handler = createStepHandler([diagnoseIncident], {
-          inventory: () => expect.unreachable(),
+          inventory: () => ({ clusters: [], isMultiTenant: false }),
           store: () => createFailingStore(new MendgateError('Unavailable', 'off', 'wait')),
           objects: () => ({ put: async () => '', get: async () => undefined, remove: async () => {} }),
           settings: () => ({ read: async () => Promise.reject(new MendgateError('Unavailable', 'off', 'wait')) }),

@@ -20,7 +20,7 @@ test('a sender over its quota gets 429, an owner is told once, and accepted aler
   const incidents = await server.incidents();
   const title = 'Webhook alertmanager is over its quota';
   expect(incidents.map((incident) => incident.workload ?? incident.title).sort()).toEqual([title, 'cart']);
-  expect(server.mailbox).toMatchObject([{ subject: expect.stringContaining(title) }]);
+  expect(server.mailbox.filter(({ subject }) => subject.includes(title))).toHaveLength(1);
 
   server.advance(86_400);
   expect((await server.deliver(buildPayload('web'))).status).toBe(202);

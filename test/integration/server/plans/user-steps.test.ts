@@ -44,6 +44,8 @@ const pass = (server: TestServer, seconds: number) => {
 };
 
 function resolveAlerts(server: Awaited<ReturnType<typeof startUserStepServer>>) {
+  // An alert that resolves within the group wait would only close its incident.
+  server.advance(20);
   const payload = server.alertPayload() as { alerts: object[] };
   const alerts = payload.alerts.map((alert) => ({ ...alert, status: 'resolved', endsAt: server.now() }));
   return server.deliver({ ...payload, status: 'resolved', alerts });

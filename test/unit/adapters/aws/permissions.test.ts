@@ -72,6 +72,7 @@ test('every port that calls AWS has permissions, and none has a wildcard', () =>
     'inventory',
     'aws',
     'docker',
+    'models',
     'reranker',
     'site',
     'sns',
