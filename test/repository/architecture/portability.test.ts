@@ -17,6 +17,6 @@ test.each([
   // These run in containers, each of which has a temporary folder of its own.
   const isExempt = (path: string) =>
     description === 'a fixed temporary path' &&
-    /^(?:tools\/score\/faults\/(?:applications|hard)|test\/fixtures\/faults)\//.test(path);
+    /^(?:tools\/score\/faults\/(?:applications\/|hard\/|database-source\.ts)|test\/fixtures\/faults\/)/.test(path);
   expect(files.filter((path) => !isExempt(path) && pattern.test(readText(path)))).toEqual([]);
 });
