@@ -27,7 +27,8 @@ const refusal = addLabel('No reply was recorded for this situation. Connect a mo
 /** Matches the name of a Deployment's pod, and captures the name of the Deployment. */
 const podName = /\b([a-z][a-z-]{0,62})-[4-9bcdf]{10}-[a-z0-9]{5}\b/g;
 const timestamp = /(?:\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(?:\.\d+)?Z?/;
-const repeatCount = / {2}\[[^\]]*\]$/;
+/** Matches the count after a line of a log, and after a line of the collected evidence. */
+const repeatCount = / {2}\[[^\]]*\]$| \((?:before a crash, )?logged [^()]*\)$/;
 const minuteInProse = /(?<![\w:])(?:[01]\d|2[0-3]):[0-5]\d(?![\w:])/g;
 const dayInProse =
   /\b(?:[12]?\d|3[01]) (?:January|February|March|April|May|June|July|August|September|October|November|December)\b/g;

@@ -43,6 +43,12 @@ test('a replay fits a run with other pod names, times and line IDs', () => {
   });
 });
 
+test('a replay fits a line of the collected evidence with another count and start', () => {
+  const observe = (note: string) => buildConversation(pod, 'o2', `FATAL bad table (before a crash, logged ${note})`);
+  const recorded = toRecording('model', [...observe('2 times since 13:59 UTC'), call('answer', answer)]);
+  expect(selectReply(recorded, observe('once at 08:00 UTC')).calls[0]?.input).toContain('The table is bad');
+});
+
 test('a replay moves the times in its prose to the run', () => {
   const scope = {
     id: 'o0',
