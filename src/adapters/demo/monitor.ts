@@ -28,9 +28,14 @@ export interface DemoMonitorOptions {
   addRunbook?(path: string): Promise<void>;
   /** Brings the change history up to date, before and after a scenario's edits. */
   recordChanges?(): Promise<void>;
+  /** Lets time pass, so that a scenario's edits take effect before its alert is sent. */
+  wait?(seconds: number): Promise<void>;
   firing?: FiringAlerts;
   save?(firing: FiringAlerts): void;
 }
+
+/** By then, the pods that an edit has broken have crashed and logged why. An investigation starts with the alert. */
+const secondsToFail = 3;
 
 /** Each outage has its own namespace, so that several can run at once. */
 export function getScenario(name: DemoScenario): Scenario {
@@ -45,7 +50,7 @@ export function getScenario(name: DemoScenario): Scenario {
 
 /** Creates a monitor. Its operations run one at a time, and a resolution that was not delivered is sent again. */
 export function createDemoMonitor(options: DemoMonitorOptions): DemoMonitor {
-  const { demo, clock, send, addRunbook, recordChanges, firing = {}, save } = options;
+  const { demo, clock, send, addRunbook, recordChanges, wait, firing = {}, save } = options;
   const inTurn = pLimit(1);
   const resolve = async (name: DemoScenario): Promise<void> => {
     await send(resolvePayload(firing[name], clock.now()), getAlertSource(getScenario(name)));
@@ -66,6 +71,7 @@ export function createDemoMonitor(options: DemoMonitorOptions): DemoMonitor {
       await recordChanges?.();
       demo.edit(scenario);
       await recordChanges?.();
+      await wait?.(secondsToFail);
     }
     await fire(name);
     return scenario.namespace;

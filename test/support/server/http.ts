@@ -60,6 +60,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
       }),
     addRunbook: (path) => addSamples(server.ports, path, server.drain),
     recordChanges: () => recordDemoChanges(server.ports),
+    wait: async (seconds) => server.advance(seconds),
   });
   const metrics = server.telemetry && { telemetry: server.telemetry, isExposed: false };
   const httpServer = await startHttpServer(server.ports, 0, onError, server.sockets, undefined, metrics, monitor);

@@ -85,6 +85,7 @@ export function openDemoMonitor(demo: DemoCluster, data: string, getPorts: () =>
     send: (payload, source) => sendAlertPayload({ data, source, bytes: Buffer.from(JSON.stringify(payload)) }),
     addRunbook: (path) => addSamples(getPorts(), path),
     recordChanges: () => recordDemoChanges(getPorts()),
+    wait: (seconds) => setTimeout(seconds * 1000),
     firing: existsSync(file) ? StoredAlerts.parse(parseTrustedJson(readFileSync(file, 'utf8'))) : {},
     save: (firing) => writePrivateFile(file, JSON.stringify(firing)),
   });
