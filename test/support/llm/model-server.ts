@@ -47,6 +47,8 @@ export interface ModelOptions {
   sources?: EvidenceClient[];
   /** How many reads the model makes first. Each takes 90 seconds. */
   slowReads?: number;
+  /** How many answers come before those reads. */
+  quickAnswers?: number;
   /** The number of the answer during which another alert joins the incident. */
   staleAt?: number;
   /** Selects another provider or model. */
@@ -70,6 +72,7 @@ export async function startWithModel({
   configure,
   sources,
   slowReads = 0,
+  quickAnswers = 0,
   staleAt,
   env,
   prepare,
@@ -79,13 +82,14 @@ export async function startWithModel({
     server.advance(90);
     return { tool: 'events', filter: `reason ${index}` };
   });
-  const script = scriptAgent(reads, (input) => {
+  const giveAnswer = (input: AgentInput) => {
     const answer = answers[Math.min(answerCount++, answers.length - 1)];
     if (answer === undefined) return { status: 403 };
     const overrides = typeof answer === 'function' ? answer(input) : answer;
     const observations = input.observations.filter(({ type }) => type === 'cluster');
     return answerWith(buildFinding({ observations }, overrides, isKnown ? 'OOMKilled' : undefined));
-  });
+  };
+  const script = scriptAgent([...Array.from({ length: quickAnswers }, () => giveAnswer), ...reads], giveAnswer);
   const model = await startScriptedServer(async (request) => {
     if (answerCount + 1 === staleAt) await markStale(server);
     return script(request);

@@ -23,12 +23,12 @@ const withHistory: TestServerOptions = {
   wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
 };
 
-/** Starts a server with one incident: that of `cart`, or a demo outage. */
+/** Starts a server with one incident: that of `cart`, which has not been investigated yet, or a demo outage. */
 async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak' | 'traffic') {
   const server = await startLifecycleServer(options);
   await server.ports.secretWriter.put(redactionSecretName, 'key');
-  await (outage ? server.monitor.start(outage) : server.fire(cart));
-  await server.until('an incident', async () => (await server.incidents())[0]);
+  await (outage ? server.monitor.start(outage) : server.open(cart));
+  if (outage) await server.until('an incident', async () => (await server.incidents())[0]);
   const { id } = await server.incident();
   const details = async () => IncidentDetails.parse(await server.get(`incidents/${id}`));
   const pending = () => server.until('an approval request', () => findPendingApproval(server));

@@ -32,6 +32,7 @@ async function run({ answer, failSeconds, resolveSeconds, slowReads = 0 }: Situa
     answers: [setMemory('128Mi'), answer],
     sources: [{ name: 'metrics', type: 'prometheus', countRequests }],
     slowReads,
+    quickAnswers: 1,
     configure: (config) => Object.assign(config.recovery, { watchSeconds: 1800, alertResolveSeconds: 900 }),
   });
   const alert = server.alertPayload();

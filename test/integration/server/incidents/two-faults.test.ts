@@ -158,8 +158,8 @@ test('of two rollouts that one release left stuck, neither fix is called a mitig
 
 test('with both faults in one incident, the first fix does not wait for the alert of the second', async () => {
   const server = await start();
-  await server.fire(cart);
-  await server.fire(search);
+  await server.open(cart);
+  await server.open(search);
   const [a, b] = await server.incidents();
   expect((await server.command(a?.id ?? '', 'merge', { into: b?.id })).status).toBeLessThan(300);
   await server.pass(120);

@@ -2,14 +2,13 @@
 import { expect, test } from 'vitest';
 import { listPendingApprovals } from '../../../../console/view-models/approvals.ts';
 import { buildTimeline, listNextSteps } from '../../../../console/view-models/timeline.ts';
-import { startTestServer } from '../../../support/server/http.ts';
+import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { finishIncident, getDetails } from '../../../support/server/reasoning.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 
 test('the timeline has the steps to come, and then the result of the attempt', async () => {
-  const server = await startTestServer();
-  await server.deliver(server.alertPayload());
-  await server.drain();
+  const server = await startLifecycleServer();
+  await server.open(cart);
   const listSteps = async () => listNextSteps(await getDetails(server)).map(({ status }) => status);
   expect(await listSteps()).toEqual(['in-progress', 'not-started', 'not-started', 'not-started']);
 
