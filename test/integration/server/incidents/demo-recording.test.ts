@@ -50,8 +50,8 @@ test('the recording fixes the feed outage each time, is labeled, and counts in n
     });
     const { overview, alerts, reasoning } = IncidentDetails.parse(await read(server, `incidents/${request.incident}`));
     expect(`${overview.title} ${overview.why}`.match(/\[Recording\]/g)).toHaveLength(1);
-    // The model capitalizes the name, which is therefore not put before its title again.
-    expect(overview.title).toMatch(/^\[Recording\] Checkout /);
+    // The model names the workload, which is therefore not put before its title again.
+    expect(overview.title).toMatch(/^\[Recording\] TAX_TABLE=latest /);
     expect(alerts.filter(({ resolvedAt }) => resolvedAt === undefined)).toEqual([]);
     expect(reasoning?.notes).toEqual([]);
     expect((await listTemporaryChanges(server)).find(({ proposal }) => proposal === request.proposal)).toMatchObject({
