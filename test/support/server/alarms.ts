@@ -72,10 +72,15 @@ export async function startAlarmServer({ canRead = true } = {}) {
     const changed = { ...event.detail, ...detail, state: { ...event.detail.state, ...state } };
     return { ...event, id: `event-${++events}`, detail: changed };
   }
-  async function receive(...payloads: object[]) {
+  async function enqueue(...payloads: object[]) {
     const options = { path: '/webhooks/cloudwatch/cloudwatch', headers: { 'x-mendgate-key': webhookSecret } };
     for (const payload of payloads) expect((await server.deliver(payload, options)).status).toBe(202);
-    await server.drain();
+  }
+  /** Processes the events, and stops before any investigation. */
+  async function ingest(...payloads: object[]) {
+    await enqueue(...payloads);
+    const findJob = () => server.worker.due().find(({ name }) => name === 'alert');
+    for (let job = findJob(); job; job = findJob()) await job.run();
   }
   return {
     ...server,
@@ -83,7 +88,8 @@ export async function startAlarmServer({ canRead = true } = {}) {
     calls,
     readEvent,
     buildEvent,
-    receive,
+    ingest,
+    receive: (...payloads: object[]) => enqueue(...payloads).then(server.drain),
     listSuppressed: async () => (await server.get('suppressed-alerts')).items,
   };
 }

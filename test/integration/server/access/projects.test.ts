@@ -45,6 +45,7 @@ test('an incident cites, emails and is recorded for only its own project', async
     400,
     'InvalidInput',
   );
+  await server.drain();
   const request = await server.openApprovalRequest();
   const details = (await finance('GET', `/incidents/${request.incident}`)).bytes.toString();
   expect(['Shared', 'Ledger', 'Payroll'].filter((title) => details.includes(title))).toEqual(['Shared', 'Ledger']);

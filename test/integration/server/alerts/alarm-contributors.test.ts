@@ -106,7 +106,9 @@ test('contributors whose long IDs begin alike stay apart', async () => {
 
 test('each contributor resolves by itself', async () => {
   const server = await startAlarmServer({ canRead: false });
-  const web = { alarmContributor: { id: 'b2', attributes: inShop('web') } };
+  // In the namespace of cart, the two incidents would be merged.
+  const attributes = { ...inShop('web'), '@resource.k8s.namespace.name': 'payments' };
+  const web = { alarmContributor: { id: 'b2', attributes } };
   await server.receive(server.readEvent('promql-contributor'), server.buildEvent('promql-contributor', web));
   server.advance(5);
   await server.receive(server.buildEvent('promql-contributor', web, { value: 'OK', timestamp: server.now() }));
@@ -152,7 +154,8 @@ test('300 contributors open eleven incidents, and their events share one lookup'
   const events = contributors
     .slice(0, 40)
     .map(({ id, ...attributes }) => server.buildEvent('promql-contributor', { alarmContributor: { id, attributes } }));
-  await server.receive(server.readEvent('promql'), ...events);
+  // The investigations would read the alarm too.
+  await server.ingest(server.readEvent('promql'), ...events);
   const sizes = (await server.incidents()).map(({ alerts }) => alerts).sort((a, b) => a - b);
   expect(sizes).toEqual([...Array(10).fill(10), 200]);
   const lookups = server.calls.map(({ operation }) => operation).filter((name) => name.startsWith('DescribeAlarm'));

@@ -23,6 +23,8 @@ test('a Datadog alert reaches a verified fix, and a later replay has no effect',
   const request = await server.until('approval', () => findPendingApproval(server));
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   await server.until('the change', async () => server.appliedCount() || undefined);
+  // A replay is recognized by a time before that of the resolution.
+  server.advance(1);
   await send('resolved', server.now());
   const recovered = { source: 'datadog', status: 'recovered' };
   expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject(recovered);

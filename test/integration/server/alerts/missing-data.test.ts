@@ -60,20 +60,25 @@ test.for([
   { name: 'a second outage', events: [`${noData} 3`, 'ALARM 4'], emails: 2 },
   { name: 'a second outage in Datadog', source: 'datadog', events: [`${noData} 3`, 'ALARM 4'], emails: 2 },
   { name: 'a second outage whose first end is late', events: ['ALARM 4', `${noData} 3`, 'ALARM 4'], emails: 2 },
+  { name: 'a second outage within the group wait', events: [`${noData} 3`, 'ALARM 4'], gapSeconds: 0 },
   { name: 'repeated and older events', events: ['ALARM 2', `${noData} 3`, 'ALARM 2', 'OK 1'] },
   { name: 'a composite alarm that stays in ALARM', events: ['ALARM 3 ALARM'] },
   { name: 'data that returns', events: [`${noData} 3`, 'OK 4'], status: 'closed' },
   { name: 'a late OK and a late ALARM', events: [`${noData} 5`, 'OK 3', 'ALARM 4'], status: 'closed' },
   { name: 'a late OK', events: [`${noData} 4`, 'OK 3'], status: 'closed' },
-])('an escalated incident after $name', async ({ source, events, emails = 1, status = 'escalated' }) => {
-  const { server, send, finish } = await start('payments', source);
-  for (const event of ['ALARM 2', ...events]) {
-    await send(event);
-    await finish();
-  }
-  expect((await server.incident()).status).toBe(status);
-  expect(server.announced().filter((subject) => subject?.startsWith('Escalated'))).toHaveLength(emails);
-});
+])(
+  'an escalated incident after $name',
+  async ({ source, events, gapSeconds = 20, emails = 1, status = 'escalated' }) => {
+    const { server, send, finish } = await start('payments', source);
+    for (const event of ['ALARM 2', ...events]) {
+      await send(event);
+      await finish();
+      await server.pass(gapSeconds);
+    }
+    expect((await server.incident()).status).toBe(status);
+    expect(server.announced().filter((subject) => subject?.startsWith('Escalated'))).toHaveLength(emails);
+  },
+);
 
 test.for([
   { name: 'its end', events: ['OK 3', 'ALARM 2'], incidents: 0 },
