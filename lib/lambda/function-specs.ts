@@ -257,7 +257,7 @@ const specs = {
     connections: 'forwarded',
   },
   'knowledge-reader': {
-    steps: ['retrieve-knowledge'],
+    steps: ['retrieve-knowledge', 'complete-knowledge'],
     timeoutSeconds: 55,
     writes: ['incidents'],
     knowledge: 'read',

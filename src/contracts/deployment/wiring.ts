@@ -151,6 +151,7 @@ export const stepWiring = {
   'check-temporary-change': ['clock', 'store', 'settings', 'clusters', 'aws', 'docker'],
   'diagnose-incident': ['inventory', 'store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
+  'complete-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'prepare-conversation': [...planningPorts, 'models'],
   'apply-answer': ['clock', 'store', 'objects', 'settings', 'clusters', 'aws', 'inventory', 'evidence'],
   'process-llm-job': [

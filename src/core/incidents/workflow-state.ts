@@ -41,6 +41,9 @@ export const buildFailureNote = (stage: ReasoningNote['stage'], reason: string):
   message: `${failureMessages[stage]}: ${truncateText(redactText(reason), 1000)}`,
 });
 
+/** Whether a note says that the knowledge base could not be searched at all. */
+export const isSearchFailure = ({ message }: ReasoningNote): boolean => message.startsWith(failureMessages.knowledge);
+
 /**
  * The input common to all workflow steps. `now` is the time the state was entered. It is constant across retries, so
  * derived ids and expiry times are too.

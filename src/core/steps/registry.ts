@@ -2,6 +2,7 @@ import { applyAnswer } from './apply-answer.ts';
 import { closeIncident } from './close-incident.ts';
 import { closeRemediation } from './close-remediation.ts';
 import { collectEvidence } from './collect-evidence.ts';
+import { completeKnowledge } from './complete-knowledge.ts';
 import { converse } from './converse.ts';
 import { diagnoseIncident } from './diagnose-incident.ts';
 import { dryRunPlan } from './dry-run-plan.ts';
@@ -42,6 +43,7 @@ export const workflowSteps = [
   startRemediations,
   closeIncident,
   escalateIncident,
+  completeKnowledge,
   dryRunPlan,
   evaluatePolicyStep,
   waitForApproval,

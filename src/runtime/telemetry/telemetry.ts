@@ -34,7 +34,7 @@ export function observeStep<T>(
     } finally {
       const seconds = getSeconds();
       record('step_duration_seconds', { step }, seconds);
-      if (step === 'retrieve-knowledge') record('retrieval_requests_total', {});
+      if (step === 'retrieve-knowledge' || step === 'complete-knowledge') record('retrieval_requests_total', {});
       log('debug', 'step finished', { source: 'step', result, seconds });
     }
   });

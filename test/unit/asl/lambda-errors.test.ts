@@ -5,7 +5,7 @@ import { listTaskStates, stateMachineNames } from '../../../lib/workflows/defini
 import { run, task } from './harness.ts';
 
 /** The workflow continues without these instead of waiting. */
-const optionalStates = ['Retrieve knowledge', 'Converse', 'Reflect', 'Suggest edit'];
+const optionalStates = ['Retrieve knowledge', 'Complete knowledge', 'Converse', 'Reflect', 'Suggest edit'];
 const states = stateMachineNames.flatMap(listTaskStates).filter(({ name }) => !optionalStates.includes(name));
 
 describe.each([

@@ -45,7 +45,10 @@ export interface Background {
   comments?: Comments['latest'] | undefined;
   userFixes?: readonly RecalledFix[];
   plans?: PlanHistory;
-  knowledge?: Pick<Reasoning, 'page' | 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
+  knowledge?:
+    | (Pick<Reasoning, 'page' | 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> &
+        Partial<Pick<Reasoning, 'notes'>>)
+    | undefined;
 }
 
 /** The room for evidence in characters. With the instructions and tools, a first request has at most 7,000 tokens. */
@@ -116,13 +119,16 @@ function describeScope(context: ToolContext, { knowledge }: Background): Section
       !cluster.signals &&
       'No history is recorded, so the tool changes has nothing more.',
   ];
+  const withoutDocuments = knowledge?.notes?.some(({ stage, level }) => stage === 'knowledge' && level === 'warning')
+    ? 'The search for documents failed. The tool knowledge may work by now.'
+    : 'No document matches the alert.';
   const sentences = [
     `The evidence was collected at ${clusterState.at}.`,
     now && `Tools read the state at ${now}.`,
     scope.workload && `The incident is about ${scope.workload}.`,
     scope.namespace && `Its namespace is ${scope.namespace}.`,
     ...(hasCluster(clusterState) ? inCluster : []),
-    search ? knowledge?.citations.length === 0 && 'No document matches the alert.' : 'There is no knowledge base.',
+    search ? knowledge?.citations.length === 0 && withoutDocuments : 'There is no knowledge base.',
     !sendLogs && logsWithheld,
   ];
   const text = sentences.filter(Boolean).join(' ');

@@ -17,6 +17,7 @@ import {
   finishIncident,
   getDetails,
   pastIncident,
+  startServerWithLlm,
   submitAlert,
 } from '../../../support/server/reasoning.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
@@ -37,7 +38,7 @@ const wakeAfter =
   };
 
 describe('retrieval', () => {
-  test('an alert wakes a sleeping index in time for the first plan', async () => {
+  test('an alert wakes a sleeping index, and the incident gets its documents after the first plan', async () => {
     const index = { isAsleep: false, wokenAt: '' };
     const server = await startTestServer({
       wrapPorts: (ports) => {
@@ -53,8 +54,17 @@ describe('retrieval', () => {
     });
     await addDocument(server);
     index.isAsleep = true;
-    await server.openApprovalRequest();
-    expect((await getDetails(server)).proposals[0]?.citations).toHaveLength(1);
+    const start = server.now();
+    const request = await server.openApprovalRequest();
+    expect([index.wokenAt, server.now()]).toEqual([start, start]);
+    const { proposals } = await getDetails(server);
+    const details = await server.until('the documents', async () => {
+      const current = await getDetails(server);
+      return current.reasoning?.citations.length ? current : undefined;
+    });
+    expect(secondsBetween(start, server.now())).toBeLessThan(30);
+    expect(details).toMatchObject({ proposals, reasoning: { similarFixes: [{ id: 'K1' }], notes: [] } });
+    expect(await server.approvalRequest()).toEqual(request);
     expect(server.errors).toEqual([]);
   });
 
@@ -124,15 +134,29 @@ describe('retrieval', () => {
     expect(notes).toMatchObject([{ level: 'warning', message: expect.stringContaining('keywords only') }]);
   });
 
-  test('does not delay a rule-based plan while the index starts', async () => {
-    const server = await startTestServer({ wrapPorts: wakeAfter(30) });
+  test('tells the model that the search failed, and keeps its triage when the documents are added', async () => {
+    const { server, requests } = await startServerWithLlm({}, { wrapPorts: wakeAfter(30) });
+    await addDocument(server);
+    await server.openApprovalRequest();
+    expect(JSON.stringify(requests)).toContain('The search for documents failed');
+    const { triage } = (await getDetails(server)).reasoning ?? {};
+    await server.until('the documents', async () => (await getDetails(server)).reasoning?.citations[0]);
+    expect(triage).toBeDefined();
+    expect((await getDetails(server)).reasoning?.triage).toEqual(triage);
+  });
+
+  test('keeps a rule-based plan and its warning if the index never starts', async () => {
+    const server = await startTestServer({ wrapPorts: wakeAfter(3600) });
     await addDocument(server);
     await submitAlert(server);
-    await server.drain();
-    expect(await getDetails(server)).toMatchObject({
-      incident: { status: 'waiting' },
-      reasoning: { notes: [{ stage: 'knowledge', level: 'warning' }] },
-    });
+    for (let seconds = 0; seconds < 300; seconds += 30) {
+      await server.drain();
+      expect(await getDetails(server)).toMatchObject({
+        incident: { status: 'waiting' },
+        reasoning: { notes: [{ stage: 'knowledge', level: 'warning' }] },
+      });
+      server.advance(30);
+    }
   });
 
   test.each([
