@@ -9,6 +9,7 @@ import { signBandOverride } from '../../../src/core/approvals/band-override.ts';
 import { deriveCurrentRequestId } from '../../../src/core/approvals/confirmations.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { getOperationId, getOperationKey } from '../../../src/core/execution/operation-records.ts';
+import { getGroupWaitSeconds } from '../../../src/core/incidents/status.ts';
 import { computePlanHash } from '../../../src/core/planning/plan-hash.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { incidentPartition, keys, prefixes } from '../../../src/core/platform/store/keys.ts';
@@ -554,6 +555,8 @@ export async function attemptForgery(
     ...(forgery.config && { config: forgery.config }),
   });
   const { server } = fixture;
+  // Until the group wait ends, the policy approves nothing, so a forgery would fail whatever the attacker may write.
+  server.advance(getGroupWaitSeconds(await server.incident(), server.now()));
   await forgery.prepare?.(fixture);
   const before = server.appliedCount();
   server.advance(1);
