@@ -17,6 +17,7 @@ test('a storm of alarms takes under a fifth of each quota, and every incident ge
   expect(limited.share).toBeLessThan(0.2);
   expect(limited.errors).toEqual([]);
   expect(limited.approvalSeconds).toHaveLength(18);
+  expect(limited.evidenceGaps).toHaveLength(24);
   expect(limited.evidenceGaps.sort()).toEqual(unlimited.evidenceGaps.sort());
   expect(limited.usage.longestSeconds).toBeLessThan(60);
 });

@@ -223,8 +223,10 @@ export async function simulateAlarmStorm(storm: AlarmStorm) {
     incidents: await listIncidents(store),
     /** The seconds from the first alarm to each approval request. */
     approvalSeconds: listEvents('approval_requested').map(({ at }) => secondsBetween(startedAt, at)),
-    /** The number of failed reads in each collection of evidence. */
-    evidenceGaps: listEvents('evidence_collected').map(({ detail }) => detail.evidenceGaps),
+    /** The most failed reads in a collection of each incident. One without a fix has a second, if it waits out a storm. */
+    evidenceGaps: [...Map.groupBy(listEvents('evidence_collected'), ({ incident }) => incident).values()].map(
+      (events) => Math.max(...events.map(({ detail }) => Number(detail.evidenceGaps))),
+    ),
     metricsRead: calls.flatMap(({ input }) => input.MetricDataQueries ?? []).length,
     seconds: secondsBetween(startedAt, server.now()),
   };

@@ -22,7 +22,7 @@ interface Mutant extends Edit {
   name: string;
   /** Removes what would otherwise hide the bug, such as a check before execution. */
   also?: Edit[];
-  /** A seed that has found the bug, and is tried first. The others follow if it no longer does. */
+  /** A seed that has found the bug, and is tried first. The next ones follow if it no longer does. */
   seed?: number;
   simulation: Omit<SimulationOptions, 'defaultConfig'>;
 }
@@ -138,6 +138,7 @@ const mutants: Mutant[] = [
     file: 'src/core/notifications/send.ts',
     from: 'const result = await ports.email.send(',
     to: 'if (isOn) await recordNotification(store, approvalRequest, user.id, { requestSentAt: now }); $&',
+    seed: 53,
     simulation: { scenario: 'demo-memory', decision: 'none', crashes: 8 },
   },
   {
@@ -198,8 +199,7 @@ test.for(mutants)('mutant: $name', async ({ name, seed: firstSeed = 1, simulatio
     bundle.selectMutant(mutant);
     return (await bundle.simulate(seed, { ...simulation, defaultConfig })).violations;
   };
-  for (let tried = 0; tried < 40; tried++) {
-    const seed = ((firstSeed + tried - 1) % 40) + 1;
+  for (let seed = firstSeed; seed < firstSeed + 40; seed++) {
     const violations = await findViolations(seed, name);
     if (violations.length === 0) continue;
     // A replacement that uses an outdated identifier fails for the wrong reason.

@@ -23,7 +23,7 @@ test.for<[string, NonNullable<Storm['quotas']>]>([
     'Step Functions and SES',
     {
       'Step Functions: `StartExecution`': { perSecond: 0.1, burst: 2 },
-      'Step Functions: `SendTaskSuccess`': { perSecond: 0.01, burst: 1 },
+      'Step Functions: `SendTaskSuccess`': { perSecond: 0.005, burst: 1 },
       'SES: emails': { perSecond: 0.05, burst: 2 },
     },
   ],

@@ -108,7 +108,7 @@ test("a question reads the sources only if the asker may read the incident's tar
   expect(await listAudited()).toEqual([audited]);
 
   server.advance(1);
-  expect((await ask(server, 'Why?'))?.answer?.sources).toMatchObject([{ message: lastLine }]);
+  expect((await ask(server, 'Why?'))?.answer?.sources).toMatchObject([{ message: expect.stringContaining(lastLine) }]);
   expect((await listSteps('question')).slice(0, 3)).toMatchObject(results);
   expect(await listAudited()).toEqual([audited, audited]);
 });

@@ -124,6 +124,10 @@ async function collectStoredItems(): Promise<Item[]> {
     }),
     createItem(schemas.llmReflection, keys.llmReflection('default', 'i', 'e'), Reflection.parse(reflection)),
   ]);
+  // Normally written only for an incident that the model does not investigate.
+  await server.ports.store.write([
+    createItem(schemas.llmTriage, keys.llmTriage('default', 'i'), { basis: 'b', failure: 'No model answered.' }),
+  ]);
   const { body } = await server.send('POST', '/api/v1/live/tickets', { as: 'vera' });
   await websocketConnect.run(server.ports, { connection: 'c', ticket: String(body.ticket) });
   await setUpSlack(server);
