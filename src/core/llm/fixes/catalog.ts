@@ -19,7 +19,7 @@ export const historyParams = {
   [revertActionIds.recreate]: z.strictObject({}),
 };
 
-/** A model says that an approver must choose a value. Mendgate names the parameter for it. */
+/** With `ask`, an approver chooses a value that is missing or refused. Mendgate names the parameter for it. */
 export const ProposedPatch = z.strictObject({
   edits: z
     .array(FieldPatch.omit({ input: true }).extend({ ask: z.boolean().optional() }))

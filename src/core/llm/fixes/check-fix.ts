@@ -60,14 +60,19 @@ interface Context {
   /** Collects what the steps ask an approver for. */
   inputs: PlanInput[];
   proposed: readonly ProposedStep[];
+  /** Says whether to use the value of an edit that has `ask` too. It is called for each of them, in order. */
+  usesValue(): boolean;
 }
 
 const Params = z.record(z.string(), Json);
 /** Keeps an incident with its fix within the size limit of an item. */
 const maxParamsLength = 12_000;
+/** Each value that is tried by itself costs a check of the whole plan. */
+const maxTriedValues = 10;
 
 /**
- * Checks a model's plan: its actions and targets, its resulting diff, and then everything that any plan must pass.
+ * Checks a model's plan: its actions and targets, its resulting diff, and then everything that any plan must pass. An
+ * edit with both a value and `ask` is left to the approver only if the plan is refused with that value.
  *
  * @param analysis - The finding that it is proposed for.
  */
@@ -80,7 +85,27 @@ export function checkFix(
     return {
       refused: `a plan can have at most ${maxParamsLength} characters: use \`replace\` to give only the text that changes`,
     };
-  const context: Context = { subject, analysis, inputs: [], proposed };
+  let offered = 0;
+  const check = (isUsed: (position: number) => boolean) => {
+    offered = 0;
+    return checkSteps({ subject, analysis, inputs: [], proposed, usesValue: () => isUsed(offered++) });
+  };
+  const whole = check(() => true);
+  if (!('refused' in whole) || offered === 0) return whole;
+  let best = check(() => false);
+  if ('refused' in best) return best;
+  const used = new Set<number>();
+  for (const position of Array(Math.min(offered, maxTriedValues)).keys()) {
+    const fix = check((other) => other === position || used.has(other));
+    if ('refused' in fix) continue;
+    used.add(position);
+    best = fix;
+  }
+  return best;
+}
+
+function checkSteps(context: Context): AcceptedFix | ActionRefusal {
+  const { subject, analysis, proposed } = context;
   const steps: Step[] = [];
   for (const [index, item] of proposed.entries()) {
     for (const part of splitCommandStep(toPodRemoval(item, analysis.object, subject), subject)) {
@@ -145,9 +170,10 @@ function resolveStep(
   if (id === 'lambda.roll-back-alias') return attributeRestore(step, context);
   if (id !== patchActionId) return step;
   const edits = ProposedPatch.parse(params).edits.map(({ ask, ...edit }) => {
-    if (!ask) return edit;
-    // The model's guess is not kept.
-    const { value: _guess, ...open } = edit;
+    const hasValue = (edit.value ?? '') !== '';
+    if (!ask || (hasValue && context.usesValue())) return edit;
+    // A refused value is not even suggested to the approver.
+    const { value: _refused, ...open } = edit;
     const input = `value${context.inputs.length > 0 ? context.inputs.length + 1 : ''}`;
     context.inputs.push(toPlanInput(input, open, target, cluster));
     return { ...open, input };

@@ -17,7 +17,7 @@ import { formatRunbookSignature } from './runbooks.ts';
 /** The common actions, and what their names and parameters leave unsaid. */
 const commonActions: Readonly<Record<string, string>> = {
   [patchActionId]:
-    'for any kind. A `path` is like containers[app].env[TIMEOUT].value, data[nginx.conf] or spec.ports[http].port. `value` replaces the field, or only its text `replace`, which must occur once. Without `value`, the field is removed. Consumers of a ConfigMap are restarted. For a new image, outside host, identity, Secret reference or security setting, set `ask`',
+    'for any kind. A `path` is like containers[app].env[TIMEOUT].value, data[nginx.conf] or spec.ports[http].port. `value` replaces the field, or only its text `replace`, which must occur once. Without `value`, the field is removed. Consumers of a ConfigMap are restarted. Add `ask` to have the approver choose a `value` if yours is missing or refused',
   [revertActionIds.revert]: 'undoes the change with that ID',
   [revertActionIds.recreate]: 'restores a deleted object',
   'object.delete': '',
@@ -34,7 +34,7 @@ const planNotes =
 
 const kubernetesNotes = `object.patch edits the content, labels and annotations of an object, and creates a missing ConfigMap. More examples of \`path\`: containers[app].args[1], spec.template.metadata.annotations[example.com/key].
 You can write numbers, words, arguments, lines of a file and fields of a custom resource, which the approver confirms. An address must be a Service with a selector, in the target's namespace or one that it already calls. Any other host or image must be in the target's own configuration or history.
-You cannot write a new image, identity, Secret reference or security setting. Put back its earlier value or line, remove its line or argument, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`. You can change RBAC and admission. You can edit the text beside a masked value, which must keep its placeholder, its key and its host.
+You cannot write a new image, identity, Secret reference or security setting. Put back its earlier value or line, remove its line or argument, or add \`ask\` to that edit: if its value is missing or refused, the approver chooses one, so give the narrowest \`path\` or \`replace\`. You can tighten a securityContext, and change RBAC and admission. You can edit the text beside a masked value, which must keep its placeholder, its key and its host.
 change.revert: \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods. pod.delete also has a user force out a pod that is stuck terminating on an unreachable node.`;
 
 /** Describes `aws.set` for some types of resources. */

@@ -4,7 +4,7 @@ import type { Change } from '../../../../src/contracts/changes/change.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
 import { describeInput } from '../../../../src/contracts/remediation/plan.ts';
-import { listRollbackOrder } from '../../../../src/contracts/remediation/step.ts';
+import { isUserStep, listRollbackOrder } from '../../../../src/contracts/remediation/step.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { isLinked } from '../../../../src/core/llm/fixes/targets.ts';
@@ -600,6 +600,80 @@ describe('a value that an approver enters', () => {
       { path, replace: 'stock', value: 'evil.example' },
     );
     expect(plan(step)).toEqual(refusal('from two sources'));
+  });
+});
+
+describe('a value that comes with `ask`', () => {
+  test('is left to the approver only if it is refused', () => {
+    const step = patchStep(
+      'Deployment/orders',
+      { path: 'containers[app].image', value: 'evil.example/x:1', ask: true },
+      { path: 'containers[app].env[PROFILE].value', value: 'turbo', ask: true },
+    );
+    const planned = requirePlan(step, store, store, { value: 'registry.example/orders:9' });
+    expect(planned.toConfirm?.join()).toMatch(/"turbo" \(chosen by the LLM\)/);
+    expect(planned.toConfirm?.join()).toMatch(/orders:9" \(entered by a user\)/);
+    expect(JSON.stringify(planned)).not.toContain('evil');
+  });
+
+  test('can change a role, in a step that a user runs', () => {
+    const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: ['rates'], verbs: ['get'] }];
+    const role = { ...object('Role', 'reader', { rules }), apiVersion: 'rbac.authorization.k8s.io/v1' };
+    const steps = [
+      patchStep('Role/reader', { path: 'rules[0].resourceNames', value: ['rates', 'rates-2'], ask: true }),
+      buildStep('command.run', 'Deployment/stock', {
+        title: 'Reset the counter',
+        command: { program: 'kubectl', args: ['exec', 'deployment/stock', '--', 'redis-cli', 'SET', 'count', '1'] },
+        loss: 'The present count',
+      }),
+      patchStep('ConfigMap/flags', { path: 'data[count]', value: '1' }),
+    ];
+    const planned = requirePlan(steps, toSubject([...buildStore(), role]));
+    expect(planned.diff).toContain('rates-2');
+    expect(planned.steps.filter(isUserStep).map(({ ref }) => ref.kind)).toContain('Role');
+    expect(planned.warnings).toContainEqual(expect.objectContaining({ rule: 'access', isDanger: true }));
+  });
+
+  test('can change a word in arguments that refer to a secret', () => {
+    const command = ['serve', '--requirepass', '$(STORE_AUTH)'];
+    const args = ['--user', 'default', 'on', '>$(STORE_AUTH)', '~carts:*', '-@admin'];
+    const env = [{ name: 'STORE_AUTH', valueFrom: { secretKeyRef: { name: 'orders-secrets', key: 'password' } } }];
+    const subject = toSubject(buildStore({ container: { command, args, env } }));
+    const step = ask('containers[app].args', { value: args.with(4, '~cart:*') });
+    expect(requirePlan(step, subject).warnings).toContainEqual(
+      expect.objectContaining({ isDanger: true, message: expect.stringMatching(/~cart:\*.*chosen by the LLM/) }),
+    );
+    expect(plan(setField('containers[app].args[4]', '~$(STORE_AUTH)'), subject)).toEqual(refusal('sets an identity'));
+  });
+});
+
+describe('a security context', () => {
+  const restricted = {
+    runAsNonRoot: true,
+    runAsUser: 999,
+    runAsGroup: 999,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const setContext = (value: Json) => setField('containers[app].securityContext', value);
+  const withPod = (securityContext: object) =>
+    toSubject(workload('orders', [{ spec: { securityContext }, pods: ['ready'] }]));
+
+  test('can be tightened, which the approver confirms', () => {
+    const { toConfirm } = requirePlan(setContext(restricted), withPod({ runAsUser: 0 }));
+    expect(toConfirm).toEqual(Array(6).fill(expect.stringContaining('fewer privileges')));
+  });
+
+  test.each<[Json, object]>([
+    [{ ...restricted, runAsUser: 0 }, {}],
+    [{ ...restricted, capabilities: { drop: ['ALL'], add: ['SYS_ADMIN'] } }, {}],
+    [{ privileged: true }, {}],
+    [{ runAsNonRoot: false }, { runAsNonRoot: true }],
+    [{ runAsUser: 999 }, { runAsUser: 1000 }],
+    [restricted, { seccompProfile: { type: 'Localhost', localhostProfile: 'strict' } }],
+  ])('cannot become %j in a pod with %j', (value, pod) => {
+    expect(plan(setContext(value), withPod(pod))).toEqual(refusal('sets a security setting'));
   });
 });
 

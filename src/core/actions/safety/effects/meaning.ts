@@ -34,11 +34,12 @@ import {
   type SettingEdit,
   type TextEdit,
 } from './text-edits.ts';
+import { tightensSecurityContext } from './tightening.ts';
 
 /** What an edit is about, and how far it goes. */
 export interface Meaning {
   /** `code` is anything that a program can run, and `placement` selects a pod's node, peers, settings or data. */
-  kind: ReservedKind | 'code' | 'placement' | 'Service';
+  kind: ReservedKind | 'code' | 'placement' | 'Service' | 'tightening';
   /** A model cannot write a `reserved` value. Whoever else does, or writes one of the others, has it confirmed. */
   level: 'reserved' | 'danger' | 'review';
 }
@@ -49,6 +50,10 @@ export const serviceReference = /\.(?:service|backendRefs\.\*)\.(?:name|namespac
 /** Lists what an edit means, gravest first. It is empty for a value of which nothing is known. */
 export function listMeanings(plan: PlanEffect, edit: Edit): Meaning[] {
   const { field, resource } = edit;
+  const present = plan.objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource))?.before;
+  // The user of the image is not known, and another one can own other files.
+  if (tightensSecurityContext(edit, present))
+    return [{ kind: 'tightening', level: /^runAs(?:User|Group)$/.test(field.name) ? 'danger' : 'review' }];
   const kind = findReservedField(resource.kind, field.schema) ?? findReservedByName(plan, edit);
   if (kind !== undefined) {
     // Without a name, nothing new can be reached.

@@ -42,6 +42,7 @@ const consequences: Readonly<Record<Meaning['kind'], string>> = {
   placement: 'Pods may then run on other nodes, use other settings or data, or match other Services and policies',
   identity: 'The resource may then act with other permissions or credentials, or on other data',
   'security setting': 'This can open access that is closed now',
+  tightening: 'The pods then run with fewer privileges or as another user, and may fail to start or to use their files',
 };
 
 function checkEdit(plan: PlanEffect, effect: Edit): Objection[] {
