@@ -92,6 +92,45 @@ test.each([
   expect(parse(edited['values.yaml'] ?? '')).toEqual(withField(parse(files['values.yaml']), name.split('.'), '1Gi'));
 });
 
+describe('text that is written out in a chart', () => {
+  const settings = '[a]\non = true\n[b]\non = true\nsize = 1\n';
+  const block = (text: string) =>
+    `kind: Deployment\nname: {{ .Release.Name }}\ntext: |\n${text.replace(/^(?=.)/gm, '  ')}`;
+  const editChart = (files: object, before: Json, after: Json) =>
+    editFiles({ 'Chart.yaml': '', ...files }, { ...edit, changes: [{ path: ['spec', 'text'], before, after }] });
+
+  test.each([
+    settings.replace('size = 1', 'size = 2'),
+    settings.replace('true\nsize', 'false\nsize'),
+    settings.replace('size = 1\n', ''),
+    `top = 1\n${settings}  more = 2\n`,
+  ])('becomes %j in a template, or in a file that one includes', async (after) => {
+    expect(await editChart({ 'templates/a.yaml': block(settings) }, settings, after)).toEqual({
+      'templates/a.yaml': block(after),
+    });
+    const files = { 'templates/a.yaml': '{{ (.Files.Glob "conf/*").AsConfig }}', 'conf/a.ini': settings };
+    expect(await editChart(files, settings, after)).toEqual({ 'conf/a.ini': after });
+  });
+
+  test.each([
+    ['args:\n  - "on"\n  - ~a:*\n', 'args:\n  - "on"\n  - "~b:*"\n'],
+    ['args: ["on", "~a:*"]\n', 'args: ["on", "~b:*"]\n'],
+  ])('is edited in the list %j', async (text, expected) => {
+    expect(await editChart({ 'templates/a.yaml': text }, ['on', '~a:*'], ['on', '~b:*'])).toEqual({
+      'templates/a.yaml': expected,
+    });
+  });
+
+  test.each([
+    ['stands twice', block(settings).repeat(2), 'size = 2'],
+    ['would become an action', block(settings), 'size = {{ lookup "v1" "Secret" "" "" }}'],
+    ['is in an action', 'text: {{ print "size = 1" }}', 'size = 2'],
+  ])('is left alone if it %s', async (_, text, line) => {
+    const edited = editChart({ 'templates/a.yaml': text }, settings, settings.replace('size = 1', line));
+    await expect(edited).rejects.toThrow(/no Helm value/);
+  });
+});
+
 test('does not edit a Helm value that is overridden outside the files', async () => {
   await expect(editFiles(chart(resources), { ...edit, overriddenValues: ['resources'] })).rejects.toThrow(/overridden/);
 });

@@ -8,7 +8,8 @@ import { type Definition, findDefinition } from '../definitions.ts';
 import { editManifests, mergeValues, readDefinedValue } from '../manifests.ts';
 import { addNames } from '../release.ts';
 import { parseYaml, setYamlValue } from '../yaml.ts';
-import { getMergedPath, readTemplates, replaceLiteral } from './templates.ts';
+import { replaceText } from './literal-text.ts';
+import { getKind, getMergedPath, readIncludedFiles, readTemplates, replaceLiteral } from './templates.ts';
 import { type Chart, traceValues } from './trace.ts';
 
 /** A values file, or the values at `path` in another file. */
@@ -25,7 +26,7 @@ const ChartFile = z.object({
 /** Whether one dotted path contains the other. */
 const overlaps = (a: string, b: string): boolean => `${a}.`.startsWith(`${b}.`) || `${b}.`.startsWith(`${a}.`);
 
-/** Lists the ways to make changes in a chart's values files. */
+/** Lists the ways to make changes in a chart's values files, or where the chart has the text written out. */
 export async function listChartAttempts(checkout: Checkout, edit: SourceEdit): Promise<Attempt[]> {
   const { directory, valueFiles = [] } = edit;
   if (directory === undefined)
@@ -43,15 +44,17 @@ export async function listChartAttempts(checkout: Checkout, edit: SourceEdit): P
   };
   const layers = [resolvePath(directory, 'values.yaml'), ...valueFiles].map((path) => ({ file: path }));
   const inValues = await listFileAttempts(checkout, addNames(edit, [name]), layers, chart);
-  const inTemplates = templates.flatMap(({ file: path, text }): Attempt[] => {
+  // A template without a kind can define a part of any object.
+  const own = templates.filter(({ text }) => text.includes(edit.object.kind) || getKind(text) === undefined);
+  const included = await readIncludedFiles(checkout, directory, templates);
+  const inFiles = [...own, ...included].flatMap(({ file: path, text }): Attempt[] => {
     const edited = edit.changes.reduce<string | undefined>(
-      (current, change) => current && replaceLiteral(current, change),
+      (current, change) => current && (replaceLiteral(current, change) ?? replaceText(current, change)),
       text,
     );
-    if (edited === undefined || !text.includes(edit.object.kind)) return [];
-    return [(target) => target.update(path, () => edited)];
+    return edited === undefined ? [] : [(target) => target.update(path, () => edited)];
   });
-  return [...inValues.slice(0, 1), ...inTemplates.slice(0, 2), ...inValues.slice(1)];
+  return [...inValues.slice(0, 1), ...inFiles.slice(0, 2), ...inValues.slice(1)];
 }
 
 /** Lists the ways to make changes in the values of the only chart that a kustomization renders. */

@@ -3,13 +3,40 @@ import type { FieldPath, SourceChange } from '../../../../../contracts/gitops/so
 import { isSourceOf } from '../../../source-changes.ts';
 import { type Checkout, resolvePath } from '../checkout.ts';
 
+interface ChartText {
+  file: string;
+  text: string;
+}
+
+const maxIncludedFiles = 20;
+
 /** Reads all templates in a directory. */
-export async function readTemplates(checkout: Checkout, directory: string): Promise<{ file: string; text: string }[]> {
+export async function readTemplates(checkout: Checkout, directory: string): Promise<ChartText[]> {
   const templates = (await checkout.list(directory)).map(async ({ name, isDirectory }) => {
     const file = resolvePath(directory, name);
     return isDirectory ? readTemplates(checkout, file) : [{ file, text: (await checkout.read(file)) ?? '' }];
   });
   return (await Promise.all(templates)).flat();
+}
+
+/** Reads the files of a chart that its templates name with `.Files.Get`, or with `.Files.Glob` in one directory. */
+export async function readIncludedFiles(
+  checkout: Checkout,
+  directory: string,
+  templates: readonly ChartText[],
+): Promise<ChartText[]> {
+  const calls = templates.flatMap(({ text }) => [...text.matchAll(/\.Files\.(?:Get|Glob) +"(\w[\w./*-]{0,200})"/g)]);
+  const names = new Set(calls.map(([, name = '']) => name).filter((name) => !name.includes('..')));
+  const files: string[] = [];
+  for (const name of [...names].slice(0, maxIncludedFiles)) {
+    const path = resolvePath(directory, name);
+    const parent = resolvePath(path, '..');
+    const entries = name.includes('*') ? await checkout.list(parent).catch(() => []) : undefined;
+    files.push(...(entries?.flatMap((item) => (item.isDirectory ? [] : resolvePath(parent, item.name))) ?? [path]));
+  }
+  // A file that is not text has nothing to edit.
+  const read = async (file: string) => ({ file, text: (await checkout.read(file).catch(() => '')) ?? '' });
+  return Promise.all([...new Set(files)].slice(0, maxIncludedFiles).map(read));
 }
 
 /** Returns the kind that a template renders. */
