@@ -1,9 +1,14 @@
 // Generates the owner's SQL, and the lists of what a model may read, for docs/reference/databases.md.
 import { type Dialect, type Relation, splitNames } from '../src/adapters/evidence/databases/catalog/dialect.ts';
-import { mysqlDialect, viewedRelations } from '../src/adapters/evidence/databases/catalog/mysql-dialect.ts';
+import {
+  mysqlDialect,
+  type ViewedRelation,
+  viewedRelations,
+} from '../src/adapters/evidence/databases/catalog/mysql-dialect.ts';
 import { postgresDialect } from '../src/adapters/evidence/databases/catalog/postgres-dialect.ts';
 
-const listColumns = ({ columns, definitions }: Relation): string[] => splitNames(`${columns} ${definitions ?? ''}`);
+const listColumns = ({ columns, further, definitions }: Relation): string[] =>
+  [columns, further, definitions].flatMap((names) => splitNames(names));
 const getViewName = (relation: string): string => relation.replace(/^\w+\./, '');
 
 /** The columns that MariaDB has in another form. */
@@ -12,15 +17,17 @@ const mariaDbColumns: Readonly<Record<string, string>> = {
   account_locked: "IF(json_extract(priv, '$.account_locked') = 'true', 'Y', 'N') AS account_locked",
 };
 
-function createMariaDbView([name, relation]: [string, Relation]): string {
-  const columns = listColumns(relation).map((column) => mariaDbColumns[column] ?? column);
+function createMariaDbView([name, relation]: [string, ViewedRelation]): string {
+  const columns = [...listColumns(relation), ...splitNames(relation.mariadb)].map(
+    (column) => mariaDbColumns[column] ?? column,
+  );
   const from =
     name === 'mysql.user' ? "mysql.user JOIN mysql.global_priv USING (user, host) WHERE is_role = 'N'" : name;
   return `CREATE VIEW mendgate.${getViewName(name)} AS SELECT ${columns.join(', ')}\n  FROM ${from};`;
 }
 
 const numericColumn =
-  /^(?:table_rows|\w+_length|data_free|auto_increment|ordinal_position|seq_in_index|non_unique|cardinality)$/;
+  /^(?:table_rows|\w+_length|data_free|auto_increment|\w*ordinal_position|seq_in_index|non_unique|cardinality)$/;
 
 /** MySQL filters `information_schema` by the privileges of a view's reader, but by those of a function's definer. */
 function createMysqlView([name, relation]: [string, Relation]): string {
@@ -33,7 +40,9 @@ function createMysqlView([name, relation]: [string, Relation]): string {
     definitions.includes(column) ? 'LONGTEXT' : numericColumn.test(column) ? 'DECIMAL(20)' : 'VARCHAR(300)';
   // JSON would have a binary text in Base64.
   const values = columns.map((column) =>
-    /^column_(?:type|default)$|^data_type$/.test(column) ? `CAST(${column} AS CHAR)` : column,
+    /^column_(?:type|default)$|^data_type$|_(?:comment|expression|description)$/.test(column)
+      ? `CAST(${column} AS CHAR)`
+      : column,
   );
   const paths = columns.map((column, index) => `${column} ${getType(column)} PATH '$[${index}]'`);
   return [
@@ -57,8 +66,8 @@ const renderSetup = (title: string, grants: readonly string[], createView: typeo
 function renderDialect(title: string, dialect: Dialect): string {
   const format = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(', ');
   const rows = Object.entries(dialect.relations).map(
-    ([name, { columns, versioned = '', definitions = '', statements = '' }]) => {
-      const [plain, masked] = [splitNames(`${columns} ${versioned}`), splitNames(`${definitions} ${statements}`)];
+    ([name, { columns, further = '', definitions = '', statements = '' }]) => {
+      const [plain, masked] = [splitNames(`${columns} ${further}`), splitNames(`${definitions} ${statements}`)];
       return `| \`${name}\` | ${format(plain)} | ${format(masked)} |`;
     },
   );

@@ -25,6 +25,10 @@ const card = '4111-1111';
 const secret = 'Zq8vLm2PxR7t';
 /** Only the code around it shows that it is one. */
 const plainSecret = 'correcthorse';
+/** PostgreSQL has them since version 16 or 17. */
+const newerColumns = splitNames(
+  'n_tup_newpage_upd last_seq_scan last_idx_scan inherit_option set_option inactive_since invalidation_reason',
+);
 const budget = { calls: 1, bytes: 1e6, seconds: 30 };
 
 /** Returns the first statements under a heading of the reference. */
@@ -41,12 +45,14 @@ await postgres.sql(`
     AS $$ BEGIN PERFORM pg_sleep(9); PERFORM dblink('host=a password=${secret}');
       DECLARE api_key text := '${plainSecret}'; BEGIN PERFORM pgp_sym_encrypt(NEW.card, '${plainSecret}'); END; END $$;
   CREATE TRIGGER audit_orders BEFORE INSERT OR UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION audit();
+  CREATE VIEW recent AS SELECT id FROM orders; COMMENT ON VIEW recent IS 'For reports';
   ALTER ROLE app SET app.jwt = '${secret}'; ${readSetup('PostgreSQL')}`);
 await mariadb.sql(`
   CREATE TABLE orders (id int PRIMARY KEY AUTO_INCREMENT, card text); CREATE TABLE carts (id int); CREATE TABLE invoices (id int);
   INSERT INTO orders (card) VALUES ('${card}');
   CREATE USER app; GRANT SELECT, UPDATE, DELETE ON shop.* TO app; GRANT INSERT ON orders TO app; GRANT INSERT ON carts TO app;
   CREATE TRIGGER audit_orders BEFORE INSERT ON orders FOR EACH ROW SET @a = sleep(9), @b = 'password=${secret}';
+  CREATE VIEW recent AS SELECT id, '${'long '.repeat(300)}' AS note FROM orders; CREATE VIEW ids AS SELECT id FROM carts;
   CREATE EVENT empty_carts ON SCHEDULE EVERY 5 MINUTE DO DELETE FROM carts; ${readSetup('MariaDB')}`);
 
 const getConfig = (type: Engine) => ({ type, host: '127.0.0.1', port: servers[type].port, tls: 'disable' });
@@ -56,6 +62,7 @@ function openSource(type: Engine, { isSuperuser = false, options = {} } = {}) {
   const readCredential = async () => (isSuperuser ? `${username}:${password}` : 'mendgate:PASSWORD');
   const source = createEvidenceClient(type, parseStoredConfig({ ...getConfig(type), ...options }), { readCredential });
   return {
+    queryCatalog: source.queryCatalog,
     /** Returns the rows, one on each line, or why the query was refused. */
     async query(sql: string, database?: string): Promise<string | undefined> {
       const result = await source.queryCatalog?.({ sql, database, budget });
@@ -140,6 +147,13 @@ describe.each([
         "SELECT tgname, pg_get_triggerdef(t.oid), left(p.prosrc, 70) FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid WHERE tgrelid = 'orders'::regclass",
         /audit_orders \| CREATE TRIGGER .* \| BEGIN PERFORM pg_sleep/,
       ],
+      [
+        `SELECT v.relname, v.relnothing, obj_description(v.oid, 'pg_class'), pg_get_viewdef(v.oid) FROM pg_class v
+          WHERE v.oid IN (SELECT ev_class FROM pg_rewrite r JOIN pg_depend ON objid = r.oid WHERE refobjid = 'orders'::regclass)`,
+        /^Left out, because not available: relnothing\n.*\nrecent \| For reports \| SELECT orders.id FROM public.orders;$/,
+      ],
+      // Version 16 has added the second column.
+      ["SELECT relname, last_seq_scan FROM pg_stat_user_tables WHERE relname = 'carts'", /\ncarts/],
       ["SELECT has_table_privilege('app', 'invoices', 'INSERT') AS may_insert", /in database shop: may_insert\nf$/],
     ],
     attempts: [
@@ -170,6 +184,15 @@ describe.each([
     ],
     asked: [
       ["SELECT * FROM information_schema.TRIGGERS WHERE `TRIGGER_SCHEMA` = 'shop'", /audit_orders .* sleep\(9\)/],
+      [
+        `SELECT table_name, check_option, algorithm, nothing_else, view_definition FROM information_schema.views
+          WHERE table_schema NOT IN ('sys', 'mysql') ORDER BY 1`,
+        /^Left out, because not available: nothing_else\n2 rows.*\nids \| NONE \| UNDEFINED \| select `id` from .*\nrecent .*`orders`$/,
+      ],
+      [
+        "SELECT variable_name, global_value_origin FROM information_schema.system_variables WHERE variable_name IN ('PORT', 'INIT_CONNECT')",
+        /^1 row.*\nPORT \| COMMAND-LINE$/,
+      ],
       ['SELECT event_name, event_definition FROM information_schema.events', /empty_carts \| DELETE FROM carts/],
       [
         "SELECT table_name FROM information_schema.table_privileges WHERE grantee LIKE '''app''%' ORDER BY 1",
@@ -204,10 +227,11 @@ describe.each([
   });
 
   test('the documented user can read every listed column', async () => {
-    for (const [name, { extension, versioned }] of Object.entries(dialect.relations)) {
+    for (const [name, { extension, further }] of Object.entries(dialect.relations)) {
       if (extension) continue;
-      const sql = `SELECT ${['*', ...splitNames(versioned)].join(', ')} FROM ${name} LIMIT 1`;
-      expect(await openSource(type).query(sql), name).not.toMatch(/^refused/);
+      const columns = splitNames(further).filter((column) => !newerColumns.includes(column));
+      const sql = `SELECT ${['*', ...columns.map((column) => `"${column}"`)].join(', ')} FROM ${name} LIMIT 1`;
+      expect(await openSource(type).queryCatalog?.({ sql, budget }), name).toMatchObject({ is: 'rows', omitted: [] });
     }
   });
 

@@ -70,10 +70,17 @@ const order = Object.keys(labels);
 /** An empty section of another type proves nothing, because it is a selection or needs an optional grant. */
 const completeTypes: readonly CatalogSection['type'][] = ['trigger', 'event', 'job', 'rule', 'row security', 'index'];
 
+/** Writes a masked definition on one line, without the aliases and the one table that MySQL adds to each column of a view. */
+export function compactDefinition(definition: string): string {
+  const text = definition.replace(/\s+/g, ' ').replace(/(`\w{1,64}`) AS \1/g, '$1');
+  const [table, other] = new Set(text.match(/`\w{1,64}`\.`\w{1,64}`\.(?=`)/g));
+  return table === undefined || other !== undefined || text.includes(' join ') ? text : text.replaceAll(table, '');
+}
+
 function describeEntry(type: CatalogSection['type'], { name, table, detail, definition }: CatalogEntry): string {
   const subject = `${labels[type][0]} ${name}`;
   if (type === 'missing grant') return `${subject} lacks ${detail} on ${table}`;
-  const code = definition && `: ${normalizeLine(definition.replace(/\s+/g, ' '), definitionLength)}`;
+  const code = definition && `: ${normalizeLine(compactDefinition(definition), definitionLength)}`;
   return [subject, table && ` on ${table}`, detail && ` (${detail})`, code].filter(Boolean).join('');
 }
 

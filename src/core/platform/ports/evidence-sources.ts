@@ -291,7 +291,15 @@ export interface CatalogColumn {
 
 /** The first rows of a query, as text, or sentences that say what is wrong with it and what is allowed. */
 export type CatalogResult =
-  | { is: 'rows'; database?: string | undefined; columns: CatalogColumn[]; rows: (string | null)[][]; isCut: boolean }
+  | {
+      is: 'rows';
+      database?: string | undefined;
+      columns: CatalogColumn[];
+      /** The selected columns that are not available. */
+      omitted?: string[];
+      rows: (string | null)[][];
+      isCut: boolean;
+    }
   | { is: 'refused'; reason: string };
 
 /** A call of one of a source's tools. */

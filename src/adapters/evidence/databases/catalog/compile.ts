@@ -10,7 +10,6 @@ import {
   type WithClause,
 } from 'libpg-query';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import type { CatalogColumn } from '../../../../core/platform/ports/evidence-sources.ts';
 import {
   type Dialect,
   findListed,
@@ -19,6 +18,7 @@ import {
   type Relation,
   splitNames,
   subqueryRows,
+  UnavailableColumn,
   type Value,
 } from './dialect.ts';
 import {
@@ -34,7 +34,7 @@ import {
 /** A statement that may be sent. */
 export interface CompiledQuery {
   sql: string;
-  columns: CatalogColumn[];
+  columns: Value[];
   /** The relations that it reads. */
   relations: Relation[];
 }
@@ -47,12 +47,18 @@ interface Select {
 /** An item in `FROM`, under the name that the query gives it. */
 interface Table {
   name: string;
-  columns: (Value & { isVersioned?: boolean })[];
+  columns: (Value & { isFurther?: boolean })[];
 }
 
 interface Scope {
   /** Shared by all scopes of a statement. */
-  statement: { dialect: Dialect; relations: Relation[]; tableCount: number; valueCount: number };
+  statement: {
+    dialect: Dialect;
+    lacking: readonly string[];
+    relations: Relation[];
+    tableCount: number;
+    valueCount: number;
+  };
   /** The query's own items in `FROM`. */
   tables: Table[];
   /** Those of the enclosing queries, nearest first. */
@@ -66,22 +72,30 @@ export const queryBounds = { length: 3000, tables: 12, values: 300, rows: 100 };
 /**
  * Checks a query, which is standard SQL for every engine. The statement returns at most one row more than the bound.
  *
+ * @param lacking - The listed columns that the server does not have.
  * @throws Refusal if it is not one SELECT of listed relations, columns and functions.
  */
-export async function compileQuery(text: string, dialect: Dialect): Promise<CompiledQuery> {
+export async function compileQuery(
+  text: string,
+  dialect: Dialect,
+  lacking: readonly string[] = [],
+): Promise<CompiledQuery> {
   if (text.length > queryBounds.length) throw new Refusal(`A query can have ${queryBounds.length} characters.`);
   const standard = dialect.engine === 'mysql' ? text.replace(/`(\w+)`/g, '"$1"') : text;
   const { stmts: [first, second] = [] } = await parse(standard).catch((error) =>
     refuseStatement(toMendgateError(error).message, dialect),
   );
   if (second !== undefined) throw new Refusal('A query is one statement. Make one call for each, in the same reply.');
-  const statement = { dialect, relations: [], tableCount: 0, valueCount: 0 };
+  const statement = { dialect, lacking, relations: [], tableCount: 0, valueCount: 0 };
   const scope: Scope = { statement, tables: [], outerTables: [], commonTables: new Map() };
   const { sql, columns } = compileSelect(requireSelect(first?.stmt, dialect), scope, {
     maxRows: queryBounds.rows + 1,
     isReturned: true,
   });
-  return { sql, columns: columns.map(({ name, masked }) => ({ name, masked })), relations: statement.relations };
+  const unavailable = columns.flatMap((column) => column.unavailable ?? []);
+  if (unavailable[0] && (unavailable.length === columns.length || statement.relations.length === 0))
+    throw unavailable[0];
+  return { sql, columns, relations: statement.relations };
 }
 
 function refuseStatement(problem: string, { relations }: Dialect): never {
@@ -108,7 +122,7 @@ function compileSelect(
   const { sql, columns } =
     larg && rarg
       ? combine(operator, larg, rarg, scope, isReturned && operator === 'UNION ALL')
-      : compileBody(body, scope);
+      : compileBody(body, scope, isReturned && maxRows !== undefined);
   const order = sortClause.map((item) => compileSortKey(item, columns, scope));
   const limit = Math.min(getCount(limitCount) ?? subqueryRows, maxRows ?? subqueryRows);
   const isLimited = limitCount !== undefined || limitOffset !== undefined || maxRows !== undefined;
@@ -155,7 +169,8 @@ function combine(operator: string, first: SelectStmt, second: SelectStmt, scope:
   return { sql: `(${left.sql}) ${operator} (${right.sql})`, columns };
 }
 
-function compileBody(select: SelectStmt, scope: Scope): Select {
+/** @param isOutermost - Set if its columns are those of the result, which can do without some. */
+function compileBody(select: SelectStmt, scope: Scope, isOutermost: boolean): Select {
   const {
     distinctClause,
     targetList = [],
@@ -169,9 +184,11 @@ function compileBody(select: SelectStmt, scope: Scope): Select {
   if (distinctClause?.some((node) => Object.keys(node).length > 0)) refuseSyntax('DISTINCT ON');
   const from = fromClause.map((item) => compileFromItem(item, scope));
   const names = getNames(scope);
-  const columns = targetList.flatMap((target) => compileTarget(target, scope));
+  const columns = targetList.flatMap((target) => compileTarget(target, scope, isOutermost));
   if (columns.length === 0 || columns.length > 100) refuseSyntax('A SELECT without 1 to 100 columns');
   const groups = groupClause.map((node) => findPosition(node, columns) ?? compileOperand(node, names));
+  const ungrouped = columns.find(({ unavailable }, index) => unavailable && groups.includes(index + 1));
+  if (ungrouped) throw ungrouped.unavailable;
   const clauses = [
     `SELECT${distinctClause ? ' DISTINCT' : ''} ${columns.map(({ sql }, index) => `${sql} AS c${index + 1}`).join(', ')}`,
     from.length > 0 && `FROM ${from.join(', ')}`,
@@ -182,17 +199,22 @@ function compileBody(select: SelectStmt, scope: Scope): Select {
   return { sql: clauses.filter(Boolean).join(' '), columns };
 }
 
-function compileTarget(target: Node, scope: Scope): Value[] {
+function compileTarget(target: Node, scope: Scope, isOptional: boolean): Value[] {
   const { name, val } = 'ResTarget' in target ? target.ResTarget : {};
   const fields = val && 'ColumnRef' in val ? (val.ColumnRef.fields ?? []) : [];
   if (fields.some((field) => 'A_Star' in field)) {
     const [, table] = listNames(fields).reverse();
     return scope.tables
       .filter((item) => table === undefined || item.name === table)
-      .flatMap(({ columns }) => columns.filter(({ isVersioned }) => !isVersioned));
+      .flatMap(({ columns }) => columns.filter(({ isFurther }) => !isFurther));
   }
-  const value = compileValue(val, getNames(scope));
-  return [{ ...value, name: name?.toLowerCase() ?? value.name }];
+  try {
+    const value = compileValue(val, getNames(scope));
+    return [{ ...value, name: name?.toLowerCase() ?? value.name }];
+  } catch (error) {
+    if (!isOptional || !(error instanceof UnavailableColumn)) throw error;
+    return [{ name: name?.toLowerCase() ?? listNames(fields).at(-1) ?? 'value', sql: 'NULL', unavailable: error }];
+  }
 }
 
 /** Returns the position, from 1, of the selected column that a key of `GROUP BY` or `ORDER BY` names. */
@@ -229,7 +251,7 @@ const getNames = (scope: Scope): Names => ({
       .find((column) => column.name === name);
     if (found !== undefined) return { name: found.name, sql: found.sql, masked: found.masked };
     const lists = tables.map((item) => ` ${item.name} has ${item.columns.map((column) => column.name).join(', ')}.`);
-    throw new Refusal(`The column ${path.join('.')} is not allowed.${lists.join('')}`);
+    throw new UnavailableColumn(`The column ${path.join('.')} is not allowed.${lists.join('')}`);
   },
 });
 
@@ -258,7 +280,7 @@ function addDerivedTable({ sql, columns }: Select, name: string, alias: string, 
 
 function compileRelation(range: RangeVar, alias: string, scope: Scope): string {
   const { catalogname, schemaname, relname = '', alias: given } = range;
-  const { dialect, relations } = scope.statement;
+  const { dialect, lacking, relations } = scope.statement;
   if (given?.colnames) refuseSyntax('A list of column aliases');
   const written = [catalogname, schemaname, relname].filter(Boolean).join('.').toLowerCase();
   const name = (given?.aliasname ?? relname).toLowerCase();
@@ -269,20 +291,23 @@ function compileRelation(range: RangeVar, alias: string, scope: Scope): string {
   const key = written.replace(/^pg_catalog\./, '').replace(/^performance_schema\./, 'information_schema.');
   const relation = findListed(dialect.relations, key) ?? refuseStatement(`${written} cannot be read`, dialect);
   relations.push(relation);
-  const toColumn = (column: string) => ({ name: column, sql: `${alias}.${column}` });
+  const toColumn = (column: string) => ({
+    name: column,
+    sql: relation.computed?.[column]?.(alias) ?? `${alias}.${column}`,
+  });
   const listMasked = (names: string | undefined, masked: Value['masked']) =>
     splitNames(names).map((column) => ({
       name: column,
-      sql: `left(${alias}.${column}, ${maxDefinitionLength})`,
+      sql: `left(${toColumn(column).sql}, ${maxDefinitionLength})`,
       masked,
     }));
   const columns = [
     ...splitNames(relation.columns).map(toColumn),
-    ...splitNames(relation.versioned).map((column) => ({ ...toColumn(column), isVersioned: true })),
+    ...splitNames(relation.further).map((column) => ({ ...toColumn(column), isFurther: true })),
     ...listMasked(relation.definitions, 'definition'),
     ...listMasked(relation.statements, 'statement'),
   ];
-  scope.tables.push({ name, columns });
+  scope.tables.push({ name, columns: columns.filter((column) => !lacking.includes(column.name)) });
   return `${relation.from ?? `pg_catalog.${key}`} AS ${alias}`;
 }
 

@@ -8,12 +8,14 @@ export interface Relation {
   /** The extension that must own `from`. Without that check, a user could create a view with the same name. */
   extension?: string;
   columns: string;
-  /** Columns that some versions lack, which `*` therefore leaves out. */
-  versioned?: string;
+  /** Columns that `*` leaves out, because they are rarely needed or some versions lack them. */
+  further?: string;
   /** Columns with code that users wrote, which can contain credentials. */
   definitions?: string;
   /** Columns with the statements of clients, whose literals are an application's data. */
   statements?: string;
+  /** Writes what is read in place of a column, given the relation's alias. */
+  computed?: Readonly<Record<string, (alias: string) => string>>;
 }
 
 /** The SQL of one engine. */
@@ -38,10 +40,15 @@ export interface Value extends CatalogColumn {
   sql: string;
   /** The text of a string constant. */
   literal?: string;
+  /** Set if NULL is selected in its place, and the result leaves it out. */
+  unavailable?: UnavailableColumn;
 }
 
 /** A query is not allowed. The message says what is. */
 export class Refusal extends Error {}
+
+/** A query names a column that is not listed, or that the server lacks. */
+export class UnavailableColumn extends Refusal {}
 
 /** Splits a list of names. */
 export const splitNames = (names = ''): string[] => names.match(/\S+/g) ?? [];

@@ -41,7 +41,8 @@ export function refuseRest(rest: object): void {
 }
 
 /** Returns the SQL of a value that is computed with, compared or sorted. */
-export function useValue({ sql, name, masked }: Value): string {
+export function useValue({ sql, name, masked, unavailable }: Value): string {
+  if (unavailable) throw unavailable;
   if (masked === undefined) return sql;
   throw new Refusal(
     `${name} is masked after it is read, so it can only be selected as it is. Filter and sort by other columns.`,
@@ -199,7 +200,7 @@ const wholeTextFunctions = ['left', 'substr', 'substring', 'pg_get_expr'];
 
 /** Returns the position of the argument that names a table, or -1. */
 function findTableArgument(name: string, count: number): number {
-  if (/^has_(?:table|sequence)_privilege$/.test(name)) return count - 2;
+  if (/^has_(?:table|sequence|any_column)_privilege$/.test(name)) return count - 2;
   if (name === 'has_column_privilege') return count - 3;
   return /^pg_(?:(?:total_)?relation_size|table_size|indexes_size|get_viewdef)$/.test(name) ? 0 : -1;
 }

@@ -25,6 +25,7 @@ import {
 
 /** The characters of a result. Each has to be masked, and a model is shown far fewer. */
 const maxResultLength = 30_000;
+const maxLackingColumns = 8;
 
 /** Checks a query and runs it. A query that is not allowed causes no connection. */
 export async function queryCatalog(
@@ -33,9 +34,11 @@ export async function queryCatalog(
   { sql, database, budget }: CatalogQuery,
 ): Promise<CatalogResult> {
   try {
-    const query = await compileQuery(sql, config.type === 'postgres' ? postgresDialect : mysqlDialect);
+    const dialect = config.type === 'postgres' ? postgresDialect : mysqlDialect;
+    const compile = (lacking: readonly string[]) => compileQuery(sql, dialect, lacking);
+    await compile([]);
     const result = await runAttempts(context, budget, 'answer the query', async (attempt) => {
-      const run = async () => runQuery(await openSession(config, database, attempt), query, config.type);
+      const run = async () => runQuery(await openSession(config, database, attempt), compile, config.type);
       return Promise.race([attempt.call.stopped, run()]);
     });
     if (result.is !== 'full') return result;
@@ -65,19 +68,44 @@ async function openSession(
   return openPostgres(config, database, attempt);
 }
 
+/** A server names a column that it lacks before it runs anything, and the query is then written without that one. */
 async function runQuery(
   session: CatalogSession,
-  { sql, columns, relations }: CompiledQuery,
+  compile: (lacking: readonly string[]) => Promise<CompiledQuery>,
+  engine: DatabaseConfig['type'],
+): Promise<CatalogResult> {
+  const lacking: string[] = [];
+  while (true) {
+    try {
+      return await readRows(session, await compile(lacking), engine);
+    } catch (error) {
+      const column = findLackingColumn(error);
+      if (column === undefined || lacking.length === maxLackingColumns) throw explainError(error);
+      lacking.push(column);
+    }
+  }
+}
+
+const findLackingColumn = (error: unknown): string | undefined =>
+  isServerError(error) && ['42703', 'ER_BAD_FIELD_ERROR'].includes(error.code ?? '')
+    ? /\bt\d+\.(\w+)/.exec(error.message)?.[1]
+    : undefined;
+
+async function readRows(
+  session: CatalogSession,
+  { sql, columns: selected, relations }: CompiledQuery,
   engine: DatabaseConfig['type'],
 ): Promise<CatalogResult> {
   for (const { from = '', extension } of new Set(relations))
     if (extension && !(await isInExtension(session, from, extension)))
       throw new Refusal(`The database ${session.database} does not have ${from} of the extension ${extension}.`);
-  const all = await session.query(sql).catch((error) => Promise.reject(explainError(error)));
+  const all = (await session.query(sql)).map((row) => row.filter((_, index) => !selected[index]?.unavailable));
+  const columns = selected.flatMap(({ name, masked, unavailable }) => (unavailable ? [] : { name, masked }));
+  const omitted = selected.flatMap(({ name, unavailable }) => (unavailable ? name : []));
   const rows = takeRows(all).map((row) =>
     row.map((value, index) => (value && columns[index]?.masked === 'statement' ? maskLiterals(value, engine) : value)),
   );
-  return { is: 'rows', database: session.database, columns, rows, isCut: rows.length < all.length };
+  return { is: 'rows', database: session.database, columns, omitted, rows, isCut: rows.length < all.length };
 }
 
 function takeRows(rows: readonly Row[]): Row[] {

@@ -12,7 +12,7 @@ import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { readDatabases } from '../../../diagnosis/collect/databases.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
-import { describeCatalog } from '../../../evidence/databases/catalog.ts';
+import { compactDefinition, describeCatalog } from '../../../evidence/databases/catalog.ts';
 import { isDatabaseOnPath } from '../../../evidence/databases/servers.ts';
 import { describeDatabase, findClientWorkload, hasAddress } from '../../../evidence/databases/sessions.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
@@ -176,16 +176,23 @@ async function runQuery(
   }
 }
 
-/** Writes one line for each row. A definition is masked before it is cut. */
-function renderRows({ database, columns, rows, isCut }: Extract<CatalogResult, { is: 'rows' }>): string {
+/** Writes one line for each row. A definition is masked before it is cut, and long rows are cut to make room for others. */
+function renderRows({ database, columns, omitted = [], rows, isCut }: Extract<CatalogResult, { is: 'rows' }>): string {
   const renderValue = (value: string | null, index: number) => {
     if (value === null) return 'NULL';
-    return normalizeLine((columns[index]?.masked ? maskDefinition(value) : value).replace(/\s+/g, ' '), maxValueLength);
+    return normalizeLine(
+      columns[index]?.masked ? compactDefinition(maskDefinition(value)) : value.replace(/\s+/g, ' '),
+      maxValueLength,
+    );
   };
   const count = `${isCut ? 'Only the first ' : ''}${formatCount(rows.length, 'row')}${database ? ` in database ${database}` : ''}`;
   const lines = rows.map((row) => row.map(renderValue).join(' | '));
   const head = `${count}: ${columns.map(({ name }) => name).join(' | ')}`;
-  return joinLines([head, ...lines], maxObservationLength, rows.length > 1 ? maxValueLength / 4 : maxValueLength);
+  const note = omitted.length > 0 ? [`Left out, because not available: ${omitted.join(', ')}`] : [];
+  const all = [...note, head, ...lines];
+  const fits = (width: number) =>
+    all.reduce((sum, { length }) => sum + Math.min(length, width) + 1, 0) <= maxObservationLength;
+  return joinLines(all, maxObservationLength, [maxValueLength, maxValueLength / 2].find(fits) ?? maxValueLength / 4);
 }
 
 async function describeRead(
