@@ -66,7 +66,7 @@ async function findObstacle(
   }
   if (!isInvestigatedBy(incident, input.execution)) return { status: 'obsolete' };
   const now = ports.clock.now();
-  const waitSeconds = await findStormWaitSeconds(ports, incident, now);
+  const waitSeconds = await findStormWaitSeconds(ports, incident, input.clusterState, now);
   if (waitSeconds > 0) return { status: 'paused', waitSeconds };
   return hasStaleEvidence(incident, now) ? { status: 'stale' } : undefined;
 }

@@ -117,7 +117,7 @@ async function prepareDiagnosis(
   );
   const { health, diagnosis } = next;
   const scan = await findScanOwner(store, next, now);
-  const storm = owner ? undefined : await joinStorm(store, next, now);
+  const storm = owner ? undefined : await joinStorm(store, next, evidence, now);
   const postponement = await postponeInStorm(store, { ...stored, value: next }, storm?.waitSeconds ?? 0, now);
   // Its alert is not moved, because a user's report never resolves and would keep the other incident open.
   const update = scan.owner

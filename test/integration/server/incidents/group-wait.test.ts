@@ -2,9 +2,12 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
+import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { addChannel, listButtons, setUpSlack } from '../../../support/server/channels.ts';
+import { buildAlertmanagerPayload } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
+import { startServerWithLlm } from '../../../support/server/reasoning.ts';
 import { findPendingApproval, type TestServer } from '../../../support/server/test-server.ts';
 import { inAssistantMode } from '../../../support/server/user-steps.ts';
 
@@ -40,6 +43,35 @@ test('from the third incident of a storm on, one without a fix is diagnosed agai
 
   await server.fire({ ...unexplained, deployment: 'd' });
   expect(await listStatuses(), 'the storm is over').toMatchObject({ c: 'escalated', d: 'escalated' });
+});
+
+/** Lets every namespace such as `shop-a` have what the demo cluster has in `shop`. */
+function withCopiesOfShop(ports: Ports): Ports {
+  const rename = <T>(value: T, from: string, to: string): T =>
+    value && JSON.parse(JSON.stringify(value).replaceAll(`"${from}"`, `"${to}"`));
+  const copy =
+    <Args extends unknown[], Result>(read: (...args: Args) => Promise<Result>) =>
+    async (...args: Args) => {
+      const [namespace] = /(?<=")shop-\w(?=")/.exec(JSON.stringify(args)) ?? [];
+      if (namespace === undefined) return read(...args);
+      return rename(await read(...(args.map((arg) => rename(arg, namespace, 'shop')) as Args)), 'shop', namespace);
+    };
+  const open: Ports['clusters']['open'] = async (...args) => {
+    const client = await ports.clusters.open(...args);
+    return { ...client, list: copy(client.list), get: copy(client.get), logs: copy(client.logs) };
+  };
+  return { ...ports, clusters: withRedactionKey({ open }, ports.secrets) };
+}
+
+test('incidents with faults of their own in unrelated namespaces are no storm, and ask the model at once', async () => {
+  const { server, requests } = await startServerWithLlm({}, { wrapPorts: withCopiesOfShop });
+  const namespaces = ['shop-a', 'shop-b', 'shop-c', 'shop-d'];
+  for (const namespace of namespaces) {
+    await server.deliver(buildAlertmanagerPayload({ ...cart, namespace }));
+    await server.drain();
+    expect(requests.at(-1)?.messages[0]?.text).toContain(`Its namespace is ${namespace}.`);
+  }
+  expect(await server.incidents()).toMatchObject(namespaces.map(() => ({ openedAt: server.now() })));
 });
 
 test('ignored alerts open one incident, and one that joins them is investigated', async () => {
