@@ -6,7 +6,6 @@ import { learn } from '../src/core/steps/learn.ts';
 import { observeOutcome } from '../src/core/steps/observe-outcome.ts';
 import { readDecision } from '../src/core/steps/read-decision.ts';
 import { runSelfTest } from '../src/core/steps/run-self-test.ts';
-import { startRemediations } from '../src/core/steps/start-remediations.ts';
 import { triageIncident } from '../src/core/steps/triage-incident.ts';
 import { waitForApproval } from '../src/core/steps/wait-for-approval.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
@@ -20,7 +19,6 @@ export const handler = createStepHandler(
   [
     triageIncident,
     diagnoseIncident,
-    startRemediations,
     closeIncident,
     escalateIncident,
     waitForApproval,

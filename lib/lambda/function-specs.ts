@@ -195,7 +195,6 @@ const specs = {
     steps: [
       'triage-incident',
       'diagnose-incident',
-      'start-remediations',
       'close-incident',
       'escalate-incident',
       'wait-for-approval',

@@ -191,7 +191,6 @@ export const stepWiring = {
     'parser',
   ],
   'plan-remediation': planningPorts,
-  'start-remediations': ['store'],
   'close-incident': ['store'],
   'escalate-incident': ['store'],
   'dry-run-plan': [...executorPorts, 'inventory'],

@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getOrigin } from '../../contracts/remediation/plan.ts';
-import { InvestigationState } from '../incidents/llm-state.ts';
+import { hasLlm, InvestigationState, type LlmHandover } from '../incidents/llm-state.ts';
+import { queueRemediation } from '../incidents/planned-incident.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { type Draft, draftProposals, formatObject, listRefusals } from '../incidents/proposals/drafts.ts';
 import { openRemediation, refuseRemediation } from '../incidents/proposals/open-remediation.ts';
@@ -22,9 +23,10 @@ import { StepInput } from '../incidents/workflow-state.ts';
 import { findRecommended } from '../planning/opinions.ts';
 import { isRecordOf } from '../planning/select-findings.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import { type ChangeSet, commit } from '../platform/store/commit.ts';
+import { type ChangeSet, commit, readReceipt } from '../platform/store/commit.ts';
+import { queueFollowUp } from '../platform/store/outbox.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { defineStep, getStepIdempotencyKey } from './step.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** `none`: the incident is escalated. `stale`: an alert has joined. `done`: this execution has no remediation to start. */
 type Output = { branch: 'planned' | 'none' | 'stale' | 'done' };
@@ -34,7 +36,7 @@ const Input = z.strictObject({ ...StepInput.shape, state: State.default({}) });
 type Input = z.infer<typeof Input>;
 
 /**
- * Opens a remediation for a requested or matching runbook, or else for the fix that an LLM recommends, or else for each
+ * Starts a remediation for a requested or matching runbook, or else for the fix that an LLM recommends, or else for each
  * finding that is relevant to the alert. If the LLM's fix is refused, that is the next message of its conversation.
  */
 export const planRemediation = defineStep({
@@ -42,29 +44,56 @@ export const planRemediation = defineStep({
   name: 'Plan remediation',
   input: Input,
   async run(ports, input): Promise<Output> {
-    const { tenant, incident, now, state } = input;
-    const { question, review, runbook, followUp, failure } = state;
+    const { tenant, incident } = input;
     const { store } = ports;
-    if (question !== undefined) await planAnswer(ports, { ...input, question });
-    // A review that calls for another plan has started an investigation.
-    if (question !== undefined || review) return { branch: 'done' };
-
     const receipt = getStepIdempotencyKey('plan-remediation', input);
-    if (!followUp && (await planRunbook(ports, input, `${receipt}#runbook`, runbook))) return { branch: 'planned' };
-    if (runbook || failure) return { branch: 'none' };
-
-    const initial = (await requireInvestigatedIncident(store, input)).value;
-    if (initial.health !== 'unhealthy') return { branch: 'none' };
-    const drafts = await draftProposals(ports, input, initial);
-    return commit<Output>(store, { tenant, incident, receipt }, async () => {
-      const stored = await requireInvestigatedIncident(store, input);
-      // Investigate alerts that joined since the diagnosis before requesting approval.
-      if (hasStaleEvidence(stored.value, now)) return { output: { branch: 'stale' } };
-      const correction = await buildCorrection(store, stored, drafts, input);
-      return correction ? { output: { branch: 'done' }, ...correction } : openRemediations(store, stored, drafts, now);
-    });
+    const start = { tenant, incident, receipt: `${receipt}#start` };
+    // A remediation that has started changes the incident, so a retry must not plan again.
+    const output = (await readReceipt<Output>(store, start)) ?? (await plan(ports, input, receipt));
+    return output.branch === 'planned' ? commit(store, start, () => buildStart(store, input)) : output;
   },
 });
+
+async function plan(ports: StepPorts<'plan-remediation'>, input: Input, receipt: string): Promise<Output> {
+  const { tenant, incident, now, state } = input;
+  const { question, review, runbook, followUp, failure } = state;
+  const { store } = ports;
+  if (question !== undefined) await planAnswer(ports, { ...input, question });
+  // A review that calls for another plan has started an investigation.
+  if (question !== undefined || review) return { branch: 'done' };
+
+  if (!followUp && (await planRunbook(ports, input, `${receipt}#runbook`, runbook))) return { branch: 'planned' };
+  if (runbook || failure) return { branch: 'none' };
+
+  const initial = (await requireInvestigatedIncident(store, input)).value;
+  if (initial.health !== 'unhealthy') return { branch: 'none' };
+  const drafts = await draftProposals(ports, input, initial);
+  return commit<Output>(store, { tenant, incident, receipt }, async () => {
+    const stored = await requireInvestigatedIncident(store, input);
+    // Investigate alerts that joined since the diagnosis before requesting approval.
+    if (hasStaleEvidence(stored.value, now)) return { output: { branch: 'stale' } };
+    const correction = await buildCorrection(store, stored, drafts, input);
+    return correction ? { output: { branch: 'done' }, ...correction } : openRemediations(store, stored, drafts, now);
+  });
+}
+
+/** Queues one independent workflow execution per remediation. If the model was not needed, its triage follows the plans. */
+async function buildStart(store: Store, input: Input): Promise<ChangeSet<Output>> {
+  const { tenant, incident, now, state } = input;
+  const llm = {} satisfies LlmHandover;
+  const record = (await requireInvestigatedIncident(store, input)).value;
+  const started = record.remediations;
+  return {
+    output: { branch: 'planned' },
+    writes: [
+      ...started.map((remediation) => queueRemediation(record, remediation, now, hasLlm(state) ? { llm } : {})),
+      ...(state.conversation?.result?.status === 'unneeded'
+        ? [queueFollowUp('summarize', { tenant, incident, at: now }, input.execution)]
+        : []),
+    ],
+    log: [buildEntry(fromStep('plan-remediation', now), 'remediations_started', incident, { started })],
+  };
+}
 
 /** Starts the investigation in which the model may correct its fix, if that was refused and is not a correction itself. */
 async function buildCorrection(

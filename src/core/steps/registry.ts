@@ -23,7 +23,6 @@ import { revalidatePreconditions } from './revalidate-preconditions.ts';
 import { rollBack } from './roll-back.ts';
 import { runFinalSteps } from './run-final-steps.ts';
 import { runSelfTest } from './run-self-test.ts';
-import { startRemediations } from './start-remediations.ts';
 import { suggestEdit } from './suggest-edit.ts';
 import { triageIncident } from './triage-incident.ts';
 import { verifyRecovery } from './verify-recovery.ts';
@@ -40,7 +39,6 @@ export const workflowSteps = [
   converse,
   applyAnswer,
   planRemediation,
-  startRemediations,
   closeIncident,
   escalateIncident,
   completeKnowledge,
