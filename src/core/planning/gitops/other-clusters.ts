@@ -7,6 +7,7 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { toGapReason } from '../../diagnosis/collect/run-queries.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
+import { waitAtMost } from '../../platform/common/deadline.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { ClusterObjects } from './proof/environments.ts';
 
@@ -42,11 +43,7 @@ export async function searchOtherClusters(
     const objects = lists.flatMap((list = []) => list).map(({ status: _status, ...object }) => object);
     found.push({ cluster: name, objects });
   }
-  const signal = AbortSignal.timeout(searchSeconds * 1000);
-  await Promise.race([
-    Promise.allSettled(names.map(search)),
-    new Promise((resolve) => signal.addEventListener('abort', resolve)),
-  ]);
+  await waitAtMost(searchSeconds, Promise.allSettled(names.map(search)));
   return {
     found: found.toSorted((a, b) => compareStrings(a.cluster, b.cluster)),
     unread: names.filter((name) => !found.some(({ cluster }) => cluster === name)),

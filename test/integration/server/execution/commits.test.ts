@@ -1,5 +1,6 @@
 // @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { readToken, startGitHost, token } from '../../../support/fakes/git-host.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
@@ -8,7 +9,7 @@ import { getDetails } from '../../../support/server/reasoning.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 
 /** The demo releases version 1.5.0 of cart after 1.4.2. */
-async function setUp(name: string) {
+async function setUp(name: string, wrapGit = (git: Ports['git']) => git) {
   const host = await startGitHost(name, { 'cart/prices.py': 'PRELOAD = False\n' });
   onTestFinished(host.stop);
   const good = host.getHead('main');
@@ -24,6 +25,7 @@ async function setUp(name: string) {
     scenario: 'demo-revision',
     wrapPorts: (ports) => ({
       ...ports,
+      git: wrapGit(ports.git),
       llm: createLocalLlm(model.env),
       site: { getConfig: () => ({ ...ports.site.getConfig(), llm: true }) },
     }),
@@ -108,4 +110,17 @@ test('each use of a repository has its own token, and is kept until it is remove
   expectProblem(await connect({ reading: {} }), 400, 'InvalidInput');
   for (const fields of [{ commit: '../user' }, { repository: 'a b' }, { token }])
     expectProblem(await report(fields), 400, 'InvalidInput');
+});
+
+test.for([
+  ['listCommits', 'could not be read within 5 seconds'],
+  ['listChangedFiles', 'Load the price list at startup'],
+] as const)('a host that never answers %s does not hold up the first request', async ([method, text]) => {
+  const { host, good, bad, connect, report, investigate } = await setUp('slow', (git) => ({
+    ...git,
+    open: async (...args) => ({ ...(await git.open(...args)), [method]: () => new Promise(() => undefined) }),
+  }));
+  await connect({ reading: { token: readToken } });
+  for (const commit of [good, bad]) await report({ repository: host.url, commit });
+  expect((await investigate()).sent).toContain(text);
 });

@@ -6,6 +6,7 @@ import { sanitizeLine, truncateText } from '../../../../contracts/common/text.ts
 import { toTargetKey } from '../../../evidence/format.ts';
 import { type Comparison, readDiff } from '../../../planning/gitops/code/diff.ts';
 import { type CodeReader, isWithin } from '../../../planning/gitops/code/reader.ts';
+import { waitAtMost } from '../../../platform/common/deadline.ts';
 import { type Section, toSection } from '../budget.ts';
 import { maxObservationLength } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
@@ -14,7 +15,15 @@ import { type ToolContext, type ToolResult, toNotice } from './reader.ts';
 import { isResourceInScope } from './scope.ts';
 
 /** The first request. Lengths are in characters, and a diff of that length has about 600 tokens. */
-const overview = { ranges: 3, commits: 8, filesPerCommit: 6, listShare: 600, diffFiles: 6, diffLength: 1800 };
+const overview = {
+  ranges: 3,
+  commits: 8,
+  filesPerCommit: 6,
+  listShare: 600,
+  diffFiles: 6,
+  diffLength: 1800,
+  seconds: 2,
+};
 const maxDiffFiles = 12;
 const maxLineLength = 300;
 
@@ -25,7 +34,7 @@ const toContext = (from: string, text: string): ToolResult => ({ type: 'context'
 
 /**
  * Lists the commits of the incident's releases for the first request. In a repository that is opened to the incident, it
- * adds their files, and the diff of the first release if that is small. If a host fails, the commits are still listed.
+ * adds their files, and the diff of the first release if that is small. If a host fails or is slow, the commits are still listed.
  */
 export async function describeCode(context: ToolContext): Promise<Section[]> {
   const ranges = listRanges(context).slice(0, overview.ranges);
@@ -35,16 +44,19 @@ export async function describeCode(context: ToolContext): Promise<Section[]> {
   const results = ranges.map(async (range) => {
     const reader = findReader(range);
     const commits = range.commits.slice(0, overview.commits);
-    const files = reader && (await listFilesOf(reader, commits).catch(() => undefined));
+    const files = reader && (await readInTime(listFilesOf(reader, commits)));
     const name = `${toTargetKey(range.workload)} in ${reader?.repository.id ?? range.repository}`;
     const list = toSection('context', `commits of ${name}`, formatCommits(range, files), { share: overview.listShare });
     if (range !== first || !reader || !files || commits.length < range.commits.length) return list;
-    const diff = await readSmallDiff(reader, range, files).catch(() => undefined);
+    const diff = await readInTime(readSmallDiff(reader, range, files));
     if (!diff) return list;
     return [...list, { ...toContext(`diff of the release of ${name}`, diff), share: 2 * diff.length }];
   });
   return (await Promise.all(results)).flat();
 }
+
+/** The first request waits for the files, and then for the diff. The model can still ask for what comes too late. */
+const readInTime = <T>(read: Promise<T>) => waitAtMost(overview.seconds, read).catch(() => undefined);
 
 const listFilesOf = (reader: CodeReader, commits: CommitRange['commits']): Promise<string[][]> =>
   Promise.all(commits.map(({ sha }) => reader.listChangedFiles(sha)));

@@ -7,6 +7,7 @@ import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-vi
 import { toTarget } from '../../../evidence/finding.ts';
 import { listReleases } from '../../../evidence/history/deployments.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { waitAtMost } from '../../../platform/common/deadline.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { GitRepository } from '../../../platform/ports/git.ts';
@@ -66,7 +67,12 @@ export async function listCommitRanges(context: CommitContext, workload: KubeObj
       if (sources.length === 0) return toRange(workload, pair.reported ?? '', pair, { commits: [], gap: notOpened });
       const attempts = sources.flatMap((source) =>
         listSpellings(pair).map(async (spelling) =>
-          toRange(workload, source.repository.url, spelling, await compare(context, source, spelling)),
+          toRange(
+            workload,
+            source.repository.url,
+            spelling,
+            (await waitAtMost(waitSeconds, compare(context, source, spelling))) ?? tooSlow,
+          ),
         ),
       );
       const results = await Promise.all(attempts);
@@ -76,6 +82,9 @@ export async function listCommitRanges(context: CommitContext, workload: KubeObj
   return removeRepeats(ranges.flat());
 }
 
+/** The whole investigation waits for the commits. */
+const waitSeconds = 5;
+const tooSlow: Comparison = { commits: [], gap: `They could not be read within ${waitSeconds} seconds.` };
 const notOpened = 'They cannot be listed until an owner opens this repository to the incident for reading.';
 
 /** A report and the cluster can describe the same release. The range with more commits is kept, or else the later one. */
