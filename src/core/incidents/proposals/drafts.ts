@@ -43,6 +43,7 @@ export async function draftProposals(
   ports: FindingPorts,
   input: StepInput & { state: InvestigationState },
   incident: Incident,
+  { isPreview = false } = {},
 ): Promise<Draft[]> {
   const { tenant, now, state } = input;
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
@@ -82,7 +83,7 @@ export async function draftProposals(
       const remediation = deriveId(incident.id, input.execution, 'remediation', finding.id);
       if (common.attempt > maxAttempts)
         return { finding, remediation, draft: { refused: `reached the limit of ${maxAttempts} plans` } };
-      const options = { ...common, remediation, finding, cluster, isFollowUp: state.followUp !== undefined };
+      const options = { ...common, remediation, finding, cluster, isPreview, isFollowUp: state.followUp !== undefined };
       const alternatives = await pMap(others, (other) => listAlternatives(ports, { ...options, finding: other }));
       return { finding, remediation, draft: await draftFindingProposal(ports, options, alternatives.flat()) };
     });

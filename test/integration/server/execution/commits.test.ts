@@ -48,7 +48,7 @@ async function setUp(name: string, wrapGit = (git: Ports['git']) => git) {
     await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: [{ cluster: 'demo', namespace: 'shop' }] });
     await administer(server, 'POST', '/projects', { id: 'BILLING' });
   }
-  return { host, good, bad, server, connect, report, investigate, addProjects };
+  return { host, good, bad, server, requests, connect, report, investigate, addProjects };
 }
 
 test('a repository for pull requests lists the commits of a release, and the model gets neither code nor token', async () => {
@@ -123,4 +123,25 @@ test.for([
   await connect({ reading: { token: readToken } });
   for (const commit of [good, bad]) await report({ repository: host.url, commit });
   expect((await investigate()).sent).toContain(text);
+});
+
+test("the model is asked before the source of the rules' plan is downloaded, which happens once", async () => {
+  const sentAtDownload: number[] = [];
+  const { server, requests, connect, investigate } = await setUp('deploy', (git) => ({
+    ...git,
+    async open(...args) {
+      const repository = await git.open(...args);
+      const readArchive = (commit: string) => {
+        sentAtDownload.push(requests.length);
+        return repository.readArchive(commit);
+      };
+      return { ...repository, readArchive };
+    },
+  }));
+  const value = { 'meta.helm.sh/release-name': 'shop' };
+  const edit = { by: 'helm', kind: 'Deployment', name: 'cart', path: '/metadata/annotations', value } as const;
+  server.demo.edit({ namespace: 'shop', workloads: [], edits: [edit] });
+  await connect({ token });
+  await investigate();
+  expect(sentAtDownload).toEqual([1]);
 });

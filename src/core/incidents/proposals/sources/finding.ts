@@ -36,7 +36,8 @@ import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 export type FindingPorts = TargetPorts & FixPorts;
 type Refusal = Extract<RebuildResult, { refused: string }>;
 
-type DraftOptions = ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'>;
+/** Set `isPreview` to leave out the search for a plan's sources, which downloads and renders them. Do not store the result. */
+type DraftOptions = ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'> & { isPreview?: boolean };
 
 /**
  * Drafts the proposal with the best plan for a finding.
@@ -55,7 +56,9 @@ export async function draftFindingProposal(
   const all = nameAlternatives(fix, [...(selected.alternatives ?? []), ...others]);
   const plan = await addUndoOfUselessFix(ports, fix, incident, now);
   const content = { ...selected, plan, isSimulated: options.isSimulated, ...(all.length > 0 && { alternatives: all }) };
-  return { proposal: await attachDeployers(ports, createProposal(options, content), { evidence: options.cluster }) };
+  const proposal = createProposal(options, content);
+  if (options.isPreview) return { proposal };
+  return { proposal: await attachDeployers(ports, proposal, { evidence: options.cluster }) };
 }
 
 async function selectFindingPlan(ports: FindingPorts, options: DraftOptions) {
