@@ -121,6 +121,21 @@ describe('text that is written out in a chart', () => {
     });
   });
 
+  test('gains a field in the object that it belongs to, and keeps its actions', async () => {
+    const define = (name: string) =>
+      `{{- if .Values.on }}\n#{{ .Chart.Name }}\nkind: Deployment\nmetadata:\n  name: ${name}\nspec:\n  a: {{ .Values.a }}\n{{- end }}\n`;
+    const template = `${define('other')}---\n${define('shop-cart')}`;
+    const add = (after: Json) =>
+      editFiles(
+        { 'Chart.yaml': '', 'templates/a.yaml': template },
+        { ...edit, changes: [{ path: ['spec', 'extra'], after }] },
+      );
+    expect(await add({ b: 1 })).toEqual({
+      'templates/a.yaml': template.replace(/\{\{- end \}\}\n$/, '  extra:\n    b: 1\n$&'),
+    });
+    await expect(add('{{ now }}')).rejects.toThrow(/no Helm value/);
+  });
+
   test.each([
     ['stands twice', block(settings).repeat(2), 'size = 2'],
     ['would become an action', block(settings), 'size = {{ lookup "v1" "Secret" "" "" }}'],

@@ -8,7 +8,7 @@ import { type Definition, findDefinition } from '../definitions.ts';
 import { editManifests, mergeValues, readDefinedValue } from '../manifests.ts';
 import { addNames } from '../release.ts';
 import { parseYaml, setYamlValue } from '../yaml.ts';
-import { replaceText } from './literal-text.ts';
+import { replaceText, setTemplateField } from './literal-text.ts';
 import { getKind, getMergedPath, readIncludedFiles, readTemplates, replaceLiteral } from './templates.ts';
 import { type Chart, traceValues } from './trace.ts';
 
@@ -47,14 +47,15 @@ export async function listChartAttempts(checkout: Checkout, edit: SourceEdit): P
   // A template without a kind can define a part of any object.
   const own = templates.filter(({ text }) => text.includes(edit.object.kind) || getKind(text) === undefined);
   const included = await readIncludedFiles(checkout, directory, templates);
-  const inFiles = [...own, ...included].flatMap(({ file: path, text }): Attempt[] => {
-    const edited = edit.changes.reduce<string | undefined>(
-      (current, change) => current && (replaceLiteral(current, change) ?? replaceText(current, change)),
-      text,
-    );
-    return edited === undefined ? [] : [(target) => target.update(path, () => edited)];
-  });
-  return [...inValues.slice(0, 1), ...inFiles.slice(0, 2), ...inValues.slice(1)];
+  const listAttempts = (apply: (text: string, change: SourceChange) => string | undefined) =>
+    [...own, ...included].flatMap(({ file: path, text }): Attempt[] => {
+      const edited = edit.changes.reduce<string | undefined>((current, item) => current && apply(current, item), text);
+      return edited === undefined ? [] : [(target) => target.update(path, () => edited)];
+    });
+  const replace = (text: string, change: SourceChange) => replaceLiteral(text, change) ?? replaceText(text, change);
+  // A value that adds a field is easier to maintain than a line in a template, so that comes last.
+  const asFields = listAttempts((text, change) => setTemplateField(text, edit.object, change) ?? replace(text, change));
+  return [...inValues.slice(0, 1), ...listAttempts(replace).slice(0, 2), ...inValues.slice(1), ...asFields.slice(0, 2)];
 }
 
 /** Lists the ways to make changes in the values of the only chart that a kustomization renders. */

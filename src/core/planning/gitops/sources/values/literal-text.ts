@@ -1,8 +1,10 @@
-// Edits a text or a list that is written out in a file of a chart. Only rendering shows whether it is the right one.
+// Edits what is written out in a file of a chart. Only rendering shows whether it is the right one.
 import { diffArrays } from 'diff';
 import type { Json } from '../../../../../contracts/common/json.ts';
-import type { SourceChange } from '../../../../../contracts/gitops/source.ts';
+import type { SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
 import { isJsonEqual } from '../../../../platform/common/json.ts';
+import { isSourceOf, readField } from '../../../source-changes.ts';
+import { parseYaml, setYamlValue } from '../yaml.ts';
 
 /** `margin` is how many lines on each side can tell equal lines apart. */
 const limits = { changedLines: 200, margin: 5 };
@@ -38,11 +40,45 @@ export function replaceText(file: string, change: SourceChange): string | undefi
     if (edited === undefined) return undefined;
     before.splice(hunk.start, hunk.end - hunk.start, ...hunk.added);
   }
-  // Helm would run new text in an action, which can do more in a cluster than a rendering shows.
-  return edited !== undefined && isJsonEqual(listActions(file), listActions(edited)) ? edited : undefined;
+  return edited !== undefined && keepsActions(file, edited) ? edited : undefined;
 }
 
-const listActions = (template: string): string[] => template.match(/\{\{.*?(?:\}\}|$)/gs) ?? [];
+const action = /\{\{.*?(?:\}\}|$)/gs;
+const actionMark = 'mendgateAction';
+
+/** Helm would run new text in an action, which can do more in a cluster than a rendering shows. */
+const keepsActions = (file: string, edited: string): boolean =>
+  isJsonEqual([...(file.match(action) ?? [])], [...(edited.match(action) ?? [])]);
+
+/** Sets, adds or removes any field in a template that is YAML apart from its actions, and defines the object once. */
+export function setTemplateField(file: string, object: SourceEdit['object'], change: SourceChange): string | undefined {
+  const { path, before, after } = change;
+  if (JSON.stringify([file, change]).includes(actionMark)) return undefined;
+  const actions: string[] = [];
+  // An action that starts its line becomes a comment, and any other a word.
+  const masked = file
+    .replace(action, (text) => `${actionMark}${actions.push(text) - 1}_`)
+    .replace(new RegExp(`^( *)(?=${actionMark})`, 'gm'), `$1#${actionMark}`);
+  const element = path.slice(0, path.slice(0, -1).findLastIndex((part) => typeof part !== 'string') + 1);
+  function isTarget(document: Json): boolean {
+    const [name, value] = [String(readField(document, ['metadata', 'name'])), readField(document, path)];
+    const isObject =
+      readField(document, ['kind']) === object.kind && (name === object.name || name.includes(actionMark));
+    const hasValue = value === undefined ? before === undefined : before !== undefined && isSourceOf(value, before);
+    return isObject && hasValue && readField(document, element) !== undefined;
+  }
+  try {
+    const [index, other] = parseYaml(masked, 'the template').flatMap((item, at) => (isTarget(item) ? at : []));
+    if (index === undefined || other !== undefined) return undefined;
+    const edited = setYamlValue(masked, index, path, after)
+      .replace(new RegExp(`#${actionMark}(?=${actionMark})`, 'g'), '')
+      .replace(new RegExp(String.raw`${actionMark}(\d+)_`, 'g'), (_, position) => actions[Number(position)] ?? '');
+    return keepsActions(file, edited) ? edited : undefined;
+  } catch {
+    // Many templates are YAML only once they are rendered.
+    return undefined;
+  }
+}
 
 function listParts(value: Json | undefined): string[] | undefined {
   if (typeof value === 'string') return value.replace(/\n$/, '').split('\n');
