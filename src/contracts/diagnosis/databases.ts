@@ -63,7 +63,7 @@ const CatalogEntry = z.strictObject({
 });
 export type CatalogEntry = z.infer<typeof CatalogEntry>;
 
-/** The objects of one type that can make a client fail. `grants` are those on the relations that logged errors name. */
+/** The objects of one type that can make a client fail. `grants` and the last three are about relations that an error or another section names. */
 const CatalogSection = z.strictObject({
   type: z.enum([
     'database',
@@ -78,6 +78,12 @@ const CatalogSection = z.strictObject({
     'row security',
     'index',
     'sequence',
+    'definer',
+    'logins',
+    'largest tables',
+    'columns',
+    'indexes',
+    'dependent view',
   ]),
   /** How many there are, up to 100. `entries` has the first few. */
   count: z.number(),
@@ -111,6 +117,8 @@ export const DatabaseActivity = z.discriminatedUnion('is', [
     readOnly: z.union([z.string(), z.literal(false)]).optional(),
     /** Numeric and boolean settings as `name=value`. */
     settings: z.array(z.string()).optional(),
+    /** Those of `settings` that a statement has set since the server started. */
+    runtimeSettings: z.array(z.string()).optional(),
     /** What the server cannot show, and how to change that. */
     note: z.string().optional(),
     /** The parts that are missing, each with the reason, such as `settings (timed out)`. */

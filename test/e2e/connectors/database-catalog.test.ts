@@ -68,8 +68,8 @@ function openSource(type: Engine, { isSuperuser = false, options = {} } = {}) {
       const result = await source.queryCatalog?.({ sql, database, budget });
       return result?.is === 'rows' ? result.rows.map((row) => row.join('|')).join('\n') : `refused: ${result?.reason}`;
     },
-    async summarize(): Promise<string> {
-      const summary = await source.readCatalog?.({ databases: [], names: [], budget });
+    async summarize(...mentioned: string[]): Promise<string> {
+      const summary = await source.readCatalog?.({ databases: [], names: [], mentioned, budget });
       return summary ? describeCatalog(summary).join('\n') : '';
     },
   };
@@ -140,6 +140,8 @@ describe.each([
       /Grants on public.invoices \(owner admin; .*app has SELECT, UPDATE, DELETE[;)]/,
       /Trigger audit_orders on public.orders \(BEFORE INSERT OR UPDATE, calls public.audit\): BEGIN PERFORM pg_sleep\(9\)/,
       /Role app lacks INSERT on public.invoices/,
+      /Columns of public.invoices \(owner admin; id integer\)/,
+      /Logins: admin \(superuser\), app/,
       /Setting app.jwt=\S+ \(for role app\)/,
     ],
     asked: [
@@ -181,6 +183,8 @@ describe.each([
       /Trigger shop.audit_orders on orders \(BEFORE INSERT, created .*\): SET @a = sleep\(9\)/,
       /Scheduled event shop.empty_carts \(ENABLED, EVERY 5 MINUTE, .*\): DELETE FROM carts/,
       /Role 'app'@'%' lacks a direct grant of INSERT on shop.invoices/,
+      /Columns of shop.invoices \(id int\(11\)\)/,
+      /Logins: admin \(superuser\), .*app/,
     ],
     asked: [
       ["SELECT * FROM information_schema.TRIGGERS WHERE `TRIGGER_SCHEMA` = 'shop'", /audit_orders .* sleep\(9\)/],
@@ -309,6 +313,24 @@ describe('postgres', () => {
     );
   });
 
+  test('describes the table of a named sequence, and a large table', async () => {
+    await change(
+      'postgres',
+      `CREATE TABLE visits AS SELECT generate_series(1, 50000) AS id; ANALYZE visits;
+       ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY mine ON orders FOR SELECT TO app USING (id > 1)`,
+      'DROP TABLE visits; DROP POLICY mine ON orders; ALTER TABLE orders DISABLE ROW LEVEL SECURITY',
+    );
+    expect((await openSource('postgres').summarize('nothing', 'orders_id_seq')).split('\n')).toEqual(
+      expect.arrayContaining([
+        'Row-level security: mine on public.orders (FOR SELECT, TO app): USING (id > 1)',
+        expect.stringMatching(/^Largest tables: public.visits \(\d+ kB, about \d+ rows\)$/),
+        expect.stringMatching(/^Columns of public.orders \(owner admin; id integer from \w+ sequence .*, card text\)$/),
+        'View public.recent on public.orders (owner admin, no grants): SELECT orders.id FROM public.orders;',
+        'Indexes of public.orders: unique orders_pkey btree (id)',
+      ]),
+    );
+  });
+
   test("uses none of the objects with which a user has shadowed the catalog's", async () => {
     await change(
       'postgres',
@@ -377,6 +399,27 @@ describe('mysql', () => {
         'Index by_a on shop.tags (invisible or ignored)',
       ]),
     );
+  });
+
+  test('shows a missing definer, a named table, a large table and what was set at run time', async () => {
+    await change(
+      'mysql',
+      `CREATE DEFINER = gone VIEW old AS SELECT id FROM invoices; CREATE DEFINER = gone PROCEDURE tidy() DO 1;
+       CREATE TABLE visits AS SELECT seq FROM seq_1_to_50000; ANALYZE TABLE visits; CREATE INDEX by_id ON carts (id) IGNORED;
+       SET GLOBAL optimizer_switch = 'index_merge=off', GLOBAL sort_buffer_size = 65536`,
+      `DROP VIEW old; DROP PROCEDURE tidy; DROP TABLE visits; DROP INDEX by_id ON carts;
+       SET GLOBAL optimizer_switch = DEFAULT, GLOBAL sort_buffer_size = DEFAULT`,
+    );
+    const [first = []] = await investigate('mysql', 'ERROR: timeout in SELECT id FROM `shop`.`carts`', []);
+    for (const line of [
+      /Missing definer: view shop.old \(definer gone@% does not exist\): select `id` from `shop`.`invoices`/,
+      /Missing definer: procedure shop.tidy/,
+      /Largest tables: shop.visits \(\d MB, about \d+ rows/,
+      /View shop.ids on shop.carts/,
+      /Indexes of shop.carts \(ignored by_id \(id\)\)/,
+      /optimizer_switch=index_merge=off \(set at run time\), sort_buffer_size=65536 \(set at run time\).*innodb_log_file_size/,
+    ])
+      expect(first.join('\n')).toMatch(line);
   });
 
   test('says that the views are missing', async () => {

@@ -14,12 +14,36 @@ const Server = z.object({
   hasPerformanceSchema: z.number(),
 });
 
-/** The variables that refuse or end a client's work. MySQL and MariaDB each lack some, and share no list of defaults. */
+/** The variables that refuse or end a client's work. They are shown if the server does not say which were changed. */
 const settingsQuery = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'super_read_only', 'innodb_read_only',
   'transaction_read_only', 'tx_read_only', 'offline_mode', 'require_secure_transport', 'max_allowed_packet', 'wait_timeout',
   'lock_wait_timeout', 'innodb_lock_wait_timeout', 'max_execution_time', 'max_statement_time', 'innodb_buffer_pool_size',
   'event_scheduler')`;
 const Variables = z.array(z.object({ Variable_name: z.string(), Value: z.string() }));
+
+/** The variables that were set at run time or configured. Texts are left out, because they can hold credentials. */
+const changesQueries = {
+  mariadb: `
+    SELECT lower(variable_name) AS name, global_value AS value, default_value AS standard, global_value_origin = 'SQL' AS isRuntime
+    FROM information_schema.system_variables WHERE variable_type <> 'VARCHAR' AND global_value IS NOT NULL
+      AND (global_value_origin = 'SQL' OR (global_value_origin IN ('CONFIG', 'COMMAND-LINE') AND global_value <> default_value))
+    ORDER BY isRuntime DESC, variable_scope <> 'SESSION', read_only, name LIMIT 50`,
+  mysql: `
+    SELECT variable_name AS name, variable_value AS value, NULL AS standard, variable_source = 'DYNAMIC' AS isRuntime
+    FROM performance_schema.variables_info JOIN performance_schema.global_variables USING (variable_name)
+    WHERE variable_source <> 'COMPILED' AND variable_name NOT REGEXP 'password$|auth$|token|secret'
+      AND (variable_value REGEXP '^([0-9.]+|ON|OFF)$' OR variable_name IN ('sql_mode', 'transaction_isolation'))
+    ORDER BY isRuntime DESC, name LIMIT 50`,
+};
+const Changes = z.array(
+  z.object({ name: z.string(), value: z.string(), standard: z.string().nullable(), isRuntime: z.coerce.number() }),
+);
+
+/** Of a list of switches, such as `optimizer_switch`, only those that differ are written. */
+function formatChange({ name, value, standard }: z.infer<typeof Changes>[number]): string {
+  const defaults = value.includes('=') ? (standard?.split(',') ?? []) : [];
+  return `${name}=${value.split(',').filter((item) => !defaults.includes(item))}`;
+}
 
 const rowLock = 'a row lock';
 
@@ -75,6 +99,7 @@ export const readMysql = (server: ServerAddress, context: SourceContext, budget:
     const requireGrant = (grant: string) => (error: unknown) =>
       Promise.reject(isDenied(error) ? toMissingGrant(grant, username) : error);
     const [{ version, max, maxPerUser, hasPerformanceSchema }] = z.tuple([Server]).parse(await query(serverQuery));
+    const vendor = version.includes('MariaDB') ? 'mariadb' : 'mysql';
     // Without the grant, the process list would only leave out other users. This table is refused.
     await query('SELECT count(*) FROM information_schema.innodb_trx').catch(requireGrant('PROCESS ON *.*'));
     const rows = z.array(SessionRow).parse(await query(sessionsQuery));
@@ -84,7 +109,7 @@ export const readMysql = (server: ServerAddress, context: SourceContext, budget:
       Waits.parse(await query(`${text} LIMIT ${isNeeded ? bounds.rows : 0}`));
     const locks = rows.flatMap(({ lock }) => lock ?? []);
     const rowWaits = await readPart('holders of row locks', () =>
-      readWaits(rowWaitsQueries[version.includes('MariaDB') ? 'mariadb' : 'mysql'], locks.includes(rowLock)).catch(
+      readWaits(rowWaitsQueries[vendor], locks.includes(rowLock)).catch(
         requireGrant('SELECT ON performance_schema.data_lock_waits'),
       ),
     );
@@ -109,7 +134,13 @@ export const readMysql = (server: ServerAddress, context: SourceContext, budget:
     ];
     const configuration = await readPart('settings', async () => {
       const settings = Variables.parse(await query(settingsQuery)).map((row) => `${row.Variable_name}=${row.Value}`);
-      return { settings, readOnly: settings.find((setting) => /read_only=(?!OFF)/.test(setting)) ?? (false as const) };
+      const readOnly = settings.find((setting) => /read_only=(?!OFF)/.test(setting)) ?? (false as const);
+      const changes = Changes.parse(
+        await query(changesQueries[vendor]).catch((error) => (isDenied(error) ? [] : Promise.reject(error))),
+      );
+      if (changes.length === 0) return { settings, readOnly };
+      const runtimeSettings = changes.filter(({ isRuntime }) => isRuntime).map(formatChange);
+      return { settings: changes.map(formatChange), runtimeSettings, readOnly };
     });
     return {
       ...summarizeSessions('mysql', sessions, limits),

@@ -6,7 +6,7 @@ import {
   isResponsive,
 } from '../../../contracts/diagnosis/databases.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { listDeniedNames, listUsedDatabases } from '../../evidence/databases/catalog.ts';
+import { listDeniedNames, listMentionedNames, listUsedDatabases } from '../../evidence/databases/catalog.ts';
 import { isDatabaseOnPath } from '../../evidence/databases/servers.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { maskDefinition } from '../../platform/common/code-masking.ts';
@@ -71,6 +71,7 @@ async function addCatalog(
   const catalog = await readCatalog({
     databases: path ? listUsedDatabases(path.cluster, path.workloads, read) : [],
     names: path ? listDeniedNames(path.cluster, path.workloads) : [],
+    mentioned: path ? listMentionedNames(path.cluster, path.workloads) : [],
     budget: { ...budget, seconds: Math.min(budget.seconds, catalogSeconds) },
   }).catch((error): CatalogSummary => ({ sections: [], unread: toGapReason(error) }));
   // As in a log, a token in code has no field whose name would give it away.

@@ -14,19 +14,45 @@ import type { ClusterState } from '../types.ts';
 import { findClientWorkload } from './sessions.ts';
 
 const maxNames = 5;
+const maxMentions = 20;
+const maxErrorLines = 20;
 /** About 400 tokens. */
 const maxLength = 1200;
 const definitionLength = 240;
+/** A fix has to create such a view again. */
+const viewLength = 500;
 
 /** The errors of PostgreSQL, and error 1142 or 1143 of MySQL. A log can escape the quotes around the name. */
 const denial =
   /(?:(?:permission denied for|must be owner of) (?:table|relation|sequence|(?:materialized )?view|schema)|row-level security policy .{0,80}?for table|command denied to user .{1,200}? table) ([\w$.`'"\\-]{1,200})/g;
 
+const errorLine = /error|exception|denied|STATEMENT:/i;
+/** A name, without its quotes and schema, after a word that precedes one in SQL or in a server's message. */
+const mention =
+  /\b(?:table|relation|sequence|view|index|constraint|column|from|into|update|join) (?:[\\`'"]{0,2}\w{1,63}[\\`'"]{0,2}\.)?[\\`'"]{0,2}([a-z_][\w$]{0,62})/gi;
+
+const readLogs = (cluster: ClusterState, workloads: readonly KubeObject[]) =>
+  workloads
+    .map((workload) => getWorkloadView(cluster, workload))
+    .flatMap((result) => (result.is === 'found' ? readContainerLogs(cluster, result.view) : []));
+
+/** Lists the words in the last errors of some workloads that may name something in a database. Its catalog decides which do. */
+export function listMentionedNames(cluster: ClusterState, workloads: readonly KubeObject[]): string[] {
+  const names = readLogs(cluster, workloads)
+    .flatMap(({ text }) =>
+      text
+        .split('\n')
+        .filter((line) => errorLine.test(line))
+        .slice(-maxErrorLines)
+        .reverse(),
+    )
+    .flatMap((line) => [...line.matchAll(mention)].flatMap(([, name]) => name ?? []));
+  return [...new Set(names)].slice(0, maxMentions);
+}
+
 /** Lists the relations and schemas that a database has denied to some workloads, according to their logs. */
 export function listDeniedNames(cluster: ClusterState, workloads: readonly KubeObject[]): string[] {
-  const names = workloads
-    .map((workload) => getWorkloadView(cluster, workload))
-    .flatMap((result) => (result.is === 'found' ? readContainerLogs(cluster, result.view) : []))
+  const names = readLogs(cluster, workloads)
     .flatMap(({ text }) => [...text.matchAll(denial)])
     .flatMap(
       ([, name = '']) =>
@@ -56,6 +82,7 @@ const labels: Record<CatalogSection['type'], [one: string, all: string]> = {
   grants: ['Grants on', 'grants'],
   database: ['Database', 'closed databases'],
   role: ['Role', 'locked or limited roles'],
+  definer: ['Missing definer:', 'missing definers'],
   trigger: ['Trigger', 'triggers'],
   event: ['Scheduled event', 'scheduled events'],
   job: ['pg_cron job', 'pg_cron jobs'],
@@ -65,8 +92,15 @@ const labels: Record<CatalogSection['type'], [one: string, all: string]> = {
   'row security': ['Row-level security:', 'row-level security'],
   sequence: ['Sequence near its end:', 'sequences'],
   index: ['Index', 'unusable indexes'],
+  logins: ['Logins:', 'logins'],
+  'largest tables': ['Largest tables:', 'largest tables'],
+  columns: ['Columns of', 'columns'],
+  'dependent view': ['View', 'dependent views'],
+  indexes: ['Indexes of', 'indexes'],
 };
 const order = Object.keys(labels);
+/** The sections that show which names are in the logs. */
+export const namedTypes: readonly CatalogSection['type'][] = ['grants', 'columns', 'indexes', 'dependent view'];
 /** An empty section of another type proves nothing, because it is a selection or needs an optional grant. */
 const completeTypes: readonly CatalogSection['type'][] = ['trigger', 'event', 'job', 'rule', 'row security', 'index'];
 
@@ -80,7 +114,8 @@ export function compactDefinition(definition: string): string {
 function describeEntry(type: CatalogSection['type'], { name, table, detail, definition }: CatalogEntry): string {
   const subject = `${labels[type][0]} ${name}`;
   if (type === 'missing grant') return `${subject} lacks ${detail} on ${table}`;
-  const code = definition && `: ${normalizeLine(compactDefinition(definition), definitionLength)}`;
+  const maxCode = type === 'definer' || type === 'dependent view' ? viewLength : definitionLength;
+  const code = definition && `: ${normalizeLine(compactDefinition(definition), maxCode)}`;
   return [subject, table && ` on ${table}`, detail && ` (${detail})`, code].filter(Boolean).join('');
 }
 
@@ -94,8 +129,9 @@ export function describeCatalog({ database, sections, unread }: CatalogSummary):
   const shown = lines
     .toSorted((a, b) => a.rank - b.rank)
     .filter(({ text }) => {
-      length += text.length;
-      return length <= maxLength;
+      const fits = length + text.length <= maxLength;
+      if (fits) length += text.length;
+      return fits;
     });
   const omitted = sorted.flatMap((section) => {
     const count = section.count - shown.filter((line) => line.section === section).length;

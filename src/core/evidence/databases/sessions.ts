@@ -83,7 +83,7 @@ const firstSessions = 2;
 /**
  * Describes what a database is doing, most important first. Idle sessions that block nobody are only counted.
  *
- * @param catalog - The lines about its catalog.
+ * @param catalog - The lines about its catalog and client.
  */
 export function describeDatabase(
   cluster: ClusterState,
@@ -93,7 +93,10 @@ export function describeDatabase(
   if (result.is === 'unknown') return [result.reason];
   if (result.is === 'full')
     return [`It has no free connection, and refused Mendgate's too, so its clients are unknown: ${result.message}`];
-  const { limits, clients, sessions, note, readOnly, settings = [], unread, slowSeconds } = result;
+  const { limits, clients, sessions, note, readOnly, runtimeSettings, unread, slowSeconds } = result;
+  const settings = (result.settings ?? []).map((item) =>
+    runtimeSettings?.includes(item) ? `${item} (set at run time)` : item,
+  );
   const isWaiting = sessions.some(({ wait }) => wait);
   const busy = sessions
     .filter(({ state, statement }) => state !== 'idle' || statement)
@@ -109,7 +112,7 @@ export function describeDatabase(
     ...(isWaiting ? (note ? [note] : []) : ['No session waits for a lock']),
     ...busy.slice(0, firstSessions),
     ...catalog,
-    ...(settings.length > 0 ? [truncateText(`Settings: ${settings.join(', ')}`, 600)] : []),
+    ...(settings.length > 0 ? [truncateText(`Settings: ${settings.join(', ')}`, 400)] : []),
     ...busy.slice(firstSessions),
   ];
 }

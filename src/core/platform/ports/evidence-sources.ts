@@ -272,6 +272,8 @@ export interface CatalogSummaryQuery {
   databases: readonly string[];
   /** The relations and schemas whose grants are wanted. */
   names: readonly string[];
+  /** Words of errors that may name a relation, index, constraint or column, the latest first. */
+  mentioned?: readonly string[];
   budget: SignalBudget;
 }
 

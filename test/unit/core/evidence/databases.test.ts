@@ -23,7 +23,7 @@ import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { activity, addresses, databaseClients, databasePath } from '../../../support/builders/databases.ts';
-import { cluster } from '../../../support/builders/network.ts';
+import { app, cluster } from '../../../support/builders/network.ts';
 import { collectedAt as at } from '../../../support/builders/objects.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import { createFakeCluster } from '../diagnosis/scenarios/fake-cluster.ts';
@@ -163,6 +163,20 @@ test('a snapshot keeps its databases, and an alert shows a model only those on i
   const overview = await collectInitialObservations({ ...context, subject: { ...context.subject, clusterState } }, {});
   expect(overview.find(({ from }) => from === 'database shop/db')?.text).toContain(
     'job/shop/report, active for 4 min: LOCK orders',
+  );
+});
+
+test('the first request says how to run a statement, without the value of a password', async () => {
+  const env = { POSTGRES_USER: 'shop', POSTGRES_PASSWORD: 'plain', PGDATA: '/data' };
+  const server = app('db', { env, container: { image: 'postgres:18' } });
+  const others = databaseClients.filter(({ kind, metadata }) => kind === 'Service' || !metadata.name.startsWith('db'));
+  const { context, getOverview } = await openReads({
+    cluster: createFakeCluster({ fixtures: [...others, ...server] }) as Cluster,
+    at,
+  });
+  context.subject.clusterState.databases = [{ ...db, result: activity([]) }];
+  expect((await getOverview())['database shop/db']).toMatch(
+    /Run SQL with psql in pod db-\S+, container app, which sets POSTGRES_USER=shop, \$POSTGRES_PASSWORD$/m,
   );
 });
 

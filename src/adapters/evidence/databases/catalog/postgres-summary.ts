@@ -1,7 +1,7 @@
 // The statements that summarize a PostgreSQL catalog. Each returns a name, a table, a detail and a definition.
 import { maxDefinitionLength, quoteList } from './dialect.ts';
 import { hideSettings, triggerEvents, triggerTiming } from './postgres-dialect.ts';
-import type { SummaryQueries } from './session.ts';
+import { largeTableBytes, type SummaryQueries } from './session.ts';
 
 /** The objects that a server comes with have lower IDs. */
 const firstUserOid = 16384;
@@ -32,6 +32,10 @@ export const serverQueries: SummaryQueries = {
     FROM pg_db_role_setting s CROSS JOIN unnest(${hideSettings('setconfig')}) AS item
       LEFT JOIN pg_roles ON pg_roles.oid = setrole LEFT JOIN pg_database ON pg_database.oid = setdatabase
     WHERE rolname IS DISTINCT FROM current_user ORDER BY age(s.xmin)`,
+  logins: `
+    SELECT string_agg(concat(rolname, CASE WHEN rolsuper THEN ' (superuser)' END), ', ') FROM (
+      SELECT rolname, rolsuper FROM pg_roles r WHERE rolcanlogin AND rolname <> current_user
+      ORDER BY NOT rolsuper, ${countSessions('r')} DESC, rolname LIMIT 3) AS roles HAVING count(*) > 0`,
 };
 
 /** The jobs of the extension pg_cron, which is in one database of a server. */
@@ -91,8 +95,9 @@ const listGrants = (names: string) => `
  * could wait for a locked table.
  *
  * @param names - The relations and schemas whose grants are listed.
+ * @param mentioned - The tables whose policies come first.
  */
-export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries => ({
+export const buildDatabaseQueries = (names: readonly string[], mentioned: readonly string[]): SummaryQueries => ({
   ...(names.length > 0 && { grants: listGrants(quoteList(names, 'postgres')) }),
   'missing grant': missingGrants,
   trigger: `
@@ -107,11 +112,14 @@ export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries =
     FROM pg_rewrite WHERE rulename <> '_RETURN' AND oid >= ${firstUserOid} ORDER BY age(xmin)`,
   'row security': `
     SELECT coalesce(polname, 'no policy'), c.oid::regclass, concat_ws(', ',
-        CASE WHEN relforcerowsecurity THEN 'forced' END, CASE WHEN NOT polpermissive THEN 'restrictive' END),
+        CASE WHEN relforcerowsecurity THEN 'forced' END, CASE WHEN NOT polpermissive THEN 'restrictive' END,
+        'FOR ' || CASE polcmd WHEN 'r' THEN 'SELECT' WHEN 'a' THEN 'INSERT' WHEN 'w' THEN 'UPDATE' WHEN 'd' THEN 'DELETE' END,
+        'TO ' || array_to_string(nullif(polroles, '{0}')::regrole[], ', ')),
       left(nullif(concat_ws(' ', 'USING ' || pg_get_expr(polqual, polrelid), 'WITH CHECK ' || pg_get_expr(polwithcheck, polrelid)), ''),
         ${maxDefinitionLength})
     FROM pg_class c LEFT JOIN pg_policy p ON polrelid = c.oid
-    WHERE relrowsecurity AND ${isOwnRelation('c.oid')} ORDER BY least(age(c.xmin), age(p.xmin))`,
+    WHERE relrowsecurity AND ${isOwnRelation('c.oid')}
+    ORDER BY relname IN (${quoteList(mentioned, 'postgres')}) DESC, least(age(c.xmin), age(p.xmin))`,
   index: `SELECT indexrelid::regclass, indrelid::regclass, 'invalid' FROM pg_index WHERE NOT indisvalid ORDER BY age(xmin)`,
   // A sequence also ends where the type of its column does. Its value is null without the privilege SELECT.
   sequence: `
@@ -123,4 +131,52 @@ export const buildDatabaseQueries = (names: readonly string[]): SummaryQueries =
         LEFT JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
       WHERE NOT cycle AND increment_by > 0) AS sequences
     WHERE last_value >= 0.9 * maximum ORDER BY maximum::numeric - last_value`,
+  // Measuring a table locks it and reads its files' sizes, so estimates select those that are measured.
+  'largest tables': `
+    SELECT string_agg(concat(name, ' (', pg_size_pretty(bytes), ', about ', tuples, ' rows)'), ', ') FROM (
+      SELECT oid::regclass AS name, pg_total_relation_size(oid) AS bytes, tuples FROM (
+        SELECT oid, greatest(reltuples::bigint, pg_stat_get_live_tuples(oid)) AS tuples FROM pg_class
+        WHERE relkind IN ('r', 'm') AND oid >= ${firstUserOid} AND relpersistence <> 't' ORDER BY 2 DESC LIMIT 50) AS estimates
+      ORDER BY 2 DESC LIMIT 3) AS sizes
+    WHERE bytes >= ${largeTableBytes} HAVING count(*) > 0`,
 });
+
+/** A subquery of the tables and views that have one of the names, or a sequence, index or constraint that has. */
+const selectNamed = (names: string) => `(
+  SELECT c.oid, relowner, min(array_position(ARRAY[${names}], name::text)) AS rank FROM (
+    SELECT oid, relname AS name FROM pg_class WHERE relname IN (${names})
+    UNION SELECT conrelid, conname FROM pg_constraint WHERE conname IN (${names})
+    UNION SELECT refobjid, relname FROM pg_class p JOIN pg_depend ON classid = p.tableoid AND objid = p.oid
+      WHERE relname IN (${names}) AND refclassid = p.tableoid AND deptype IN ('a', 'i')
+  ) AS matches JOIN pg_class c USING (oid)
+  WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND c.oid >= ${firstUserOid} GROUP BY 1, 2) AS named`;
+
+/** What a fix of the named relations has to know. A named column comes first, because the list is cut. */
+export function buildRelationQueries(mentioned: readonly string[]): SummaryQueries {
+  const names = quoteList(mentioned, 'postgres');
+  return {
+    columns: `
+      SELECT named.oid::regclass, NULL, concat('owner ', pg_get_userbyid(relowner), '; ', string_agg(concat_ws(' ',
+          attname, format_type(atttypid, atttypmod),
+          CASE WHEN attidentity <> '' THEN 'identity' WHEN attnotnull AND NOT atthasdef THEN 'NOT NULL' END,
+          (SELECT concat('from ', seqtypid::regtype, ' sequence ', seqrelid::regclass) FROM pg_depend JOIN pg_sequence ON seqrelid = objid
+            WHERE classid = 'pg_class'::regclass AND refobjid = attrelid AND refobjsubid = attnum LIMIT 1)
+        ), ', ' ORDER BY attname NOT IN (${names}), attnum))
+      FROM ${selectNamed(names)} JOIN pg_attribute ON attrelid = named.oid AND attnum > 0 AND NOT attisdropped
+      GROUP BY named.oid, relowner, rank ORDER BY rank`,
+    'dependent view': `
+      SELECT v.oid::regclass, named.oid::regclass,
+        concat_ws(', ', CASE relkind WHEN 'm' THEN 'materialized' END, 'owner ' || pg_get_userbyid(v.relowner),
+          array_to_string(reloptions, ', '), coalesce('grants ' || relacl::text, 'no grants')),
+        left(pg_get_viewdef(v.oid), ${maxDefinitionLength})
+      FROM ${selectNamed(names)} JOIN pg_class v ON v.oid <> named.oid AND relkind IN ('v', 'm') AND v.oid IN (
+        SELECT ev_class FROM pg_rewrite r JOIN pg_depend ON classid = r.tableoid AND objid = r.oid WHERE refobjid = named.oid)
+      ORDER BY rank, relname`,
+    indexes: `
+      SELECT named.oid::regclass, NULL, NULL, left(string_agg(concat_ws(' ', CASE WHEN NOT indisvalid THEN 'invalid' END,
+          CASE WHEN indisunique THEN 'unique' END, relname, regexp_replace(pg_get_indexdef(indexrelid), '^.*? USING ', '')
+        ), ', ' ORDER BY indisvalid, relname), ${maxDefinitionLength})
+      FROM ${selectNamed(names)} JOIN pg_index ON indrelid = named.oid JOIN pg_class i ON i.oid = indexrelid
+      GROUP BY named.oid, rank ORDER BY rank`,
+  };
+}

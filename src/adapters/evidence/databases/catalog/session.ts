@@ -19,6 +19,9 @@ export interface CatalogSession {
 /** The statement for each section of a summary, in the order in which they are run. */
 export type SummaryQueries = Partial<Record<CatalogSection['type'], string>>;
 
+/** A summary leaves out smaller tables. */
+export const largeTableBytes = 2 ** 20;
+
 /** The time that the server gives one statement. */
 export const statementSeconds = 2;
 

@@ -6,8 +6,8 @@ import type { CatalogSummaryQuery } from '../../../../core/platform/ports/eviden
 import type { SourceContext } from '../../source.ts';
 import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
 import type { DatabaseConfig } from '../config.ts';
-import { buildMysqlQueries } from './mysql-summary.ts';
-import { buildDatabaseQueries, jobQueries, serverQueries } from './postgres-summary.ts';
+import { buildMysqlQueries, buildMysqlRelationQueries } from './mysql-summary.ts';
+import { buildDatabaseQueries, buildRelationQueries, jobQueries, serverQueries } from './postgres-summary.ts';
 import {
   type CatalogSession,
   isInExtension,
@@ -22,6 +22,7 @@ import {
 } from './session.ts';
 
 const maxEntries = 5;
+const maxRelations = 2;
 const maxCount = 100;
 
 /** Summarizes a catalog. If that fails or takes too long, it returns what it has read, and the reason. */
@@ -34,7 +35,7 @@ export async function readCatalog(
   const read = async (attempt: Attempt) => {
     summary.sections = [];
     if (config.type === 'postgres') await readPostgres(config, query, attempt, summary);
-    else await addSections(await openMysql(config, attempt), buildMysqlQueries(query.names), summary);
+    else await readMysql(await openMysql(config, attempt), query, summary);
     return { is: 'read' } as const;
   };
   try {
@@ -50,10 +51,28 @@ export async function readCatalog(
 const describeError = (error: unknown): string =>
   isTimeout(error) ? 'timed out' : normalizeLine(toMendgateError(error).message, 200);
 
+async function readMysql(
+  session: CatalogSession,
+  { names, mentioned = [] }: CatalogSummaryQuery,
+  summary: CatalogSummary,
+) {
+  await addSections(session, buildMysqlQueries(names), summary);
+  const named = listNamed(mentioned, summary);
+  if (named.length > 0) await addSections(session, buildMysqlRelationQueries(named), summary, maxRelations);
+}
+
+/** Adds the relation of the first unusable index and of the first counter near its end to the names from errors. */
+function listNamed(mentioned: readonly string[], { sections }: CatalogSummary): string[] {
+  const found = sections.flatMap(({ type, entries: [first] }) =>
+    first && (type === 'index' || type === 'sequence') ? (first.table ?? first.name).replace(/^.*\.|"/g, '') : [],
+  );
+  return [...mentioned, ...found];
+}
+
 /** A catalog belongs to one database, so a source for a whole server connects a second time. */
 async function readPostgres(
   config: Extract<DatabaseConfig, { type: 'postgres' }>,
-  { databases: used, names }: CatalogSummaryQuery,
+  { databases: used, names, mentioned = [] }: CatalogSummaryQuery,
   attempt: Attempt,
   summary: CatalogSummary,
 ): Promise<void> {
@@ -70,14 +89,21 @@ async function readPostgres(
     await session.close();
     session = await open(summary.database);
   }
-  await addSections(session, buildDatabaseQueries(names), summary);
+  await addSections(session, buildDatabaseQueries(names, mentioned), summary);
+  const named = listNamed(mentioned, summary);
+  if (named.length > 0) await addSections(session, buildRelationQueries(named), summary, maxRelations);
 }
 
-async function addSections(session: CatalogSession, queries: SummaryQueries, { sections }: CatalogSummary) {
+async function addSections(
+  session: CatalogSession,
+  queries: SummaryQueries,
+  { sections }: CatalogSummary,
+  limit = maxEntries,
+) {
   for (const [type, sql] of Object.entries(queries) as [CatalogSection['type'], string][]) {
     try {
       const rows = await session.query(`${sql} LIMIT ${maxCount}`);
-      const entries = rows.slice(0, maxEntries).map(([name, table, detail, definition]) => ({
+      const entries = rows.slice(0, limit).map(([name, table, detail, definition]) => ({
         name: normalizeLine(name ?? '', 200),
         ...(table && { table: normalizeLine(table, 200) }),
         ...(detail && { detail: normalizeLine(detail, 300) }),

@@ -12,7 +12,8 @@ import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { readDatabases } from '../../../diagnosis/collect/databases.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
-import { compactDefinition, describeCatalog } from '../../../evidence/databases/catalog.ts';
+import { compactDefinition, describeCatalog, namedTypes } from '../../../evidence/databases/catalog.ts';
+import { describeClient } from '../../../evidence/databases/client.ts';
 import { isDatabaseOnPath } from '../../../evidence/databases/servers.ts';
 import { describeDatabase, findClientWorkload, hasAddress } from '../../../evidence/databases/sessions.ts';
 import { createClusterState } from '../../../evidence/state/cluster-state.ts';
@@ -203,15 +204,14 @@ async function describeRead(
 ): Promise<ToolResult> {
   const clients = read.result.is === 'read' ? read.result.clients : [];
   const unknown = clients.filter(({ address }) => address && findClientWorkload(cluster, address) === undefined);
-  const catalog = describeAllowedCatalog(reader.context, read);
+  const catalog = [...describeClient(cluster, read), ...describeAllowedCatalog(reader.context, read)];
   const lines = [...(await traceClients(reader, unknown)), ...describeDatabase(cluster, read, catalog)];
   return { type: 'cluster', from: `database ${formatDatabase(read)}`, text: joinLines(lines, maxLength) };
 }
 
 function describeAllowedCatalog(context: ToolContext, { catalog, ...read }: DatabaseRead): string[] {
   if (catalog === undefined || !mayReadCatalog(context, read)) return [];
-  // These grants show which names are in the logs.
-  const sections = catalog.sections.filter(({ type }) => context.sendLogs || type !== 'grants');
+  const sections = catalog.sections.filter(({ type }) => context.sendLogs || !namedTypes.includes(type));
   return describeCatalog({ ...catalog, sections });
 }
 
