@@ -76,6 +76,15 @@ test('the incident lists the opened commits between two reports, and the first r
   for (const text of [readToken, 'Raise the rate', 'rates.py']) expect(sent).not.toContain(text);
 });
 
+test('without a release, the first request says what the repository of the namespace holds', async () => {
+  const { host, server, connect, investigate } = await setUp('mono');
+  const reading = { token: readToken, paths: ['cart'] };
+  await connect({ reading, mappings: [{ cluster: 'demo', namespace: 'shop', path: 'cart' }] });
+  const body = { provider: 'github', url: `${host.url}-other`, reading };
+  await server.send('POST', '/api/v1/repositories/other', { as: 'owner', body });
+  expect((await investigate()).sent).toMatch(/## repository mono\W+\w+ The tool code can read only the manifests/);
+});
+
 test('the first report of a workload lists its own commit', async () => {
   const { bad, connect, report, investigate } = await setUp('mono');
   await connect({ reading: { token: readToken } });

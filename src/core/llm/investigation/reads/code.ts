@@ -52,11 +52,31 @@ export async function describeCode(context: ToolContext): Promise<Section[]> {
     if (!diff) return list;
     return [...list, { ...toContext(`diff of the release of ${name}`, diff), share: 2 * diff.length }];
   });
-  return (await Promise.all(results)).flat();
+  return (await Promise.all([...results, first ? [] : describeRepository(context.code ?? [])])).flat();
 }
 
 /** The first request waits for the files, and then for the diff. The model can still ask for what comes too late. */
 const readInTime = <T>(read: Promise<T>) => waitAtMost(overview.seconds, read).catch(() => undefined);
+
+/** Files that describe or configure a repository. */
+const paperwork = /^(?:\.|readme|licen[cs]e|codeowners)|\.md$/i;
+
+/** Says what the tool reads if no release leads to a repository, so that no request is spent on finding that out. */
+async function describeRepository(readers: readonly CodeReader[]): Promise<Section[]> {
+  const reader = selectReader(readers, []);
+  const entries = reader && (await readInTime(listRoot(reader)));
+  if (reader === undefined || entries === undefined) return [];
+  const isManifests = (entry: string) => reader.mappedPaths.some((path) => `${trimPath(path)}/` === entry);
+  const hasNoCode = entries.some(isManifests) && entries.every((entry) => isManifests(entry) || paperwork.test(entry));
+  const content = hasNoCode ? 'only the manifests of this namespace, and no other directory' : entries.join(' ');
+  const text = sanitizeLine(`The tool code can read ${content}`);
+  return toSection('context', `repository ${reader.repository.id}`, [text], { share: 300, width: 300 });
+}
+
+const listRoot = async (reader: CodeReader): Promise<string[]> =>
+  reader.listDirectory((await reader.resolve()).commit, '');
+
+const trimPath = (path = ''): string => path.replace(/^\.?\/|^\.$|\/$/g, '');
 
 const listFilesOf = (reader: CodeReader, commits: CommitRange['commits']): Promise<string[][]> =>
   Promise.all(commits.map(({ sha }) => reader.listChangedFiles(sha)));
@@ -106,7 +126,7 @@ export function createCodeTool(context: ToolContext): AgentTool<CodeInput> | und
         const names = readers.map(({ repository }) => repository.id).join(', ');
         return toNotice('code', names ? `Name one of these repositories: ${names}` : 'No repository can be read.');
       }
-      const path = input.path?.replace(/^\.?\/|^\.$|\/$/g, '') ?? '';
+      const path = trimPath(input.path);
       const release = commit ? undefined : ranges.find(({ repository }) => repository === reader.repository.url);
       const revision = commit || release?.to;
       const at = revision && shortenRevision(revision);
@@ -120,18 +140,19 @@ export function createCodeTool(context: ToolContext): AgentTool<CodeInput> | und
   };
 }
 
-/** Without a name, it is the repository of a listed commit, of the first release, or the only one. */
+/** Without a name, it is the repository of a listed commit, of the first release, of the namespace, or the only one. */
 function selectReader(
   readers: readonly CodeReader[],
   ranges: readonly CommitRange[],
-  name: string | undefined,
-  commit: string | undefined,
+  name?: string,
+  commit?: string,
 ): CodeReader | undefined {
   const find = (text: string) => readers.find(({ repository: { id, url } }) => text === id || text === url);
   if (name) return find(name);
   const listing = ranges.filter(({ commits }) => commits.some(({ sha }) => commit && sha.startsWith(commit)));
   const [released] = [...listing, ...ranges].flatMap(({ repository }) => find(repository) ?? []);
-  return released ?? (readers.length === 1 ? readers[0] : undefined);
+  const mapped = readers.filter(({ mappedPaths }) => mappedPaths.length > 0);
+  return released ?? [mapped, readers].find(({ length }) => length === 1)?.[0];
 }
 
 async function showDiff(reader: CodeReader, path: string, release: CommitRange | undefined, commit?: string) {

@@ -17,6 +17,8 @@ import { maskFileTask } from './mask-file.ts';
  */
 export interface CodeReader {
   readonly repository: Pick<Repository, 'id' | 'url'>;
+  /** The directories that are mapped to the incident's namespace. They need not be opened. */
+  readonly mappedPaths: readonly string[];
   /** Finds a commit and its first parent by a hash, tag or branch. The default is the head of the default branch. */
   resolve(revision?: string): Promise<{ commit: string; parent: string | undefined }>;
   /** Lists the opened files that a commit changes. A renamed file has two names, of which either may be left out. */
@@ -31,6 +33,8 @@ export interface CodeReader {
 /** What reading code needs. Of the secrets, it reads only the read-only tokens. */
 export type CodePorts = Pick<Ports, 'store' | 'secrets' | 'git' | 'parser'>;
 
+type Place = Partial<Pick<Incident, 'cluster' | 'namespace'>>;
+
 /** Whether a path is a directory's own or below it. The root's path is empty. */
 export const isWithin = (path: string, directory: string): boolean =>
   directory === '' || path === directory || path.startsWith(`${directory}/`);
@@ -42,17 +46,17 @@ export const isWithin = (path: string, directory: string): boolean =>
  */
 export async function openCodeReaders(
   ports: CodePorts,
-  { tenant, project }: Pick<Incident, 'tenant' | 'project'>,
+  { tenant, project, ...place }: Pick<Incident, 'tenant' | 'project'> & Place,
 ): Promise<CodeReader[] | undefined> {
   const opened = (await listRepositories(ports.store, tenant)).filter(({ reading }) => reading !== undefined);
   if (opened.length === 0) return undefined;
   return opened
     .filter((repository) => isOpenTo(repository, project))
-    .map((repository) => createReader(ports, repository));
+    .map((repository) => createReader(ports, repository, place));
 }
 
-function createReader(ports: CodePorts, repository: Repository): CodeReader {
-  const { tenant, id, url, reading } = repository;
+function createReader(ports: CodePorts, repository: Repository, place: Place): CodeReader {
+  const { tenant, id, url, reading, mappings } = repository;
   const roots = reading?.paths.length ? reading.paths : [''];
   let client: Promise<GitRepository> | undefined;
   const getClient = () => {
@@ -71,6 +75,9 @@ function createReader(ports: CodePorts, repository: Repository): CodeReader {
 
   return {
     repository: { id, url },
+    mappedPaths: mappings
+      .filter(({ cluster, namespace }) => cluster === place.cluster && namespace === place.namespace)
+      .map(({ path }) => path),
     isOpened,
     async resolve(revision) {
       const git = await getClient();
