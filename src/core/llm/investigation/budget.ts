@@ -43,8 +43,8 @@ export function fitSections(sections: readonly Section[], budget: number): ToolR
       if (next > room || (count > 0 && next > limit)) break;
       [cost, count] = [next, count + 1];
     }
-    const isStub = part.count === 0 && count < part.lines.length && cost < Math.min(minLength, limit / 2);
-    if (count === 0 || (isStub && room < limit)) return;
+    const isStub = part.count === 0 && count < part.lines.length && cost < Math.min(minLength, part.share / 2);
+    if (count === 0 || (isStub && room <= limit)) return;
     room -= cost;
     part.count = count;
   }

@@ -224,6 +224,8 @@ function describeKnowledge({ knowledge }: Background, sendLogs: boolean): { best
   const found = [...Object.values(planCitations).flat(), ...citations];
   const passages = [...(page ? [page] : []), ...found.filter(({ document }) => document.id !== page?.document.id)];
   const [first, ...others] = keepFirst(passages.filter(isAllowed), ({ chunk }) => chunk);
+  // An earlier incident often shares only its alert, and its first lines say what it was.
+  const bestShare = first === page ? 1800 : first?.document.type === 'incident' ? 500 : 1000;
   const describe = (citation: Citation, label: string, share: number) => {
     const lines = maskText(citation.text).split(/\n+/);
     return toSection('context', `${label}: ${citation.document.title}`, lines, { share, width: share });
@@ -233,7 +235,7 @@ function describeKnowledge({ knowledge }: Background, sendLogs: boolean): { best
   );
   const fixes = similarFixes.filter((fix) => isAllowed(fix) && fix.chunk !== first?.chunk).slice(0, 2);
   return {
-    best: first ? describe(first, first.document.type, first === page ? 1800 : 1000) : [],
+    best: first ? describe(first, first.document.type, bestShare) : [],
     further: [
       ...toSection('context', 'knowledge graph', outcomes, { share: 300 }),
       ...fixes.flatMap((fix) => describe(fix, 'similar past fix', 600)),

@@ -288,8 +288,13 @@ export function renderEvents(objects: readonly KubeObject[], namespace: string |
     const { kind } = involvedObject;
     const name = `${object.metadata.namespace === namespace ? '' : `${object.metadata.namespace}/`}${involvedObject.name}`;
     const owner = kind === 'Pod' ? name.replace(/-\w+$/, '') : name;
+    // A controller gives each pod that it tries to create a new name.
+    const shape =
+      kind === 'Pod'
+        ? message.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
+        : message.replace('(combined from similar events): ', '').replace(/(?<=pods ")[\w.-]+/, '');
     return {
-      key: `${kind} ${owner} ${reason} ${kind === 'Pod' ? message.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word)) : message}`,
+      key: `${kind} ${owner} ${reason} ${shape}`,
       line: `${type} ${lastTimestamp || eventTime} ${kind}/${name} ${reason} (x${count}): ${message}`,
     };
   });

@@ -9,7 +9,7 @@ import { listFields, omitDefaults } from './render.ts';
 
 /** What a controller or a release tool writes for itself. */
 const bookkeeping =
-  /^(?:deployment\.kubernetes\.io\/|argocd\.argoproj\.io\/tracking-id|checksum\/|(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$)/;
+  /^(?:deployment\.kubernetes\.io\/|argocd\.argoproj\.io\/tracking-id|meta\.helm\.sh\/|checksum\/|(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$)/;
 /** The fields of a workload that say whether and when it runs. */
 const workloadFields = ['replicas', 'paused', 'suspend', 'schedule', 'concurrencyPolicy', 'activeDeadlineSeconds'];
 /** The values that nearly every pod has. */
@@ -31,6 +31,7 @@ export function summarizeObject(object: KubeObject, symptoms: string, maxLength:
   const annotations = omitBookkeeping(metadata.annotations);
   const notes = annotations ? listFields('metadata.annotations', annotations) : [];
   if (kind === 'ConfigMap') return [...summarizeData(content, symptoms, maxLength), ...notes];
+  if (kind === 'Namespace') return [...listFields('metadata.labels', metadata.labels ?? {}), ...notes];
   if (isWorkloadKind(kind) && isKnownKind(kind)) return [...summarizeWorkload(object), ...notes];
   // In a custom resource, a field with the name of an omitted one may be the one to change.
   const fields = isKnownKind(kind) ? omitDefaults(content) : { kind, ...content };

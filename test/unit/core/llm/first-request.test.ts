@@ -133,6 +133,19 @@ describe('the onset', () => {
     expect(JSON.stringify(overview)).not.toMatch(new RegExp(`compact-files|${canary}`));
   });
 
+  test("puts the Jobs of the incident's namespace before closer ones that nothing links to it", async () => {
+    const objects = [
+      ...['a', 'b', 'c'].map((name) => buildCronJob(`archive/${name}`, 2, 'unrelated')),
+      buildCronJob('shop/reindex', 15, 'rebuild-index'),
+    ];
+    const overview = await (await open({ objects })).getOverview({ alerts });
+    expect(overview['Jobs near the onset']).toBe('cronjob/shop/reindex started at 07:45:00');
+    expect(Object.keys(overview).filter((from) => from.startsWith('cronjob/'))).toEqual([
+      'cronjob/shop/reindex',
+      'cronjob/archive/a',
+    ]);
+  });
+
   test('does not say that no Job ran if the list of Jobs was cut', async () => {
     const shop = await loadShopCluster();
     const list: Cluster['list'] = (kind, namespace, options) => {
@@ -162,6 +175,81 @@ describe('the onset', () => {
       'other namespaces near the onset': expect.stringContaining('service/archive/files: deleted'),
     });
   });
+});
+
+test('the version labels and checksums of a release are only counted, also by the tool', async () => {
+  const label = { path: ['metadata', 'labels', 'helm.sh/chart'], before: 'shop-1', after: 'shop-2' };
+  const checksum = { path: ['spec', 'template', 'metadata', 'annotations', 'checksum/env'], before: 'a', after: 'b' };
+  const update = (kind: string, name: string, ...diff: NonNullable<Change['diff']>): Change => {
+    return { at, object: { kind, namespace: 'shop', name }, type: 'updated', message: '', diff: [label, ...diff] };
+  };
+  const changes = [
+    ...Array.from({ length: 80 }, (_, index) => update('Service', `other-${index}`)),
+    { at, object: { kind: 'APIService', name: 'v1.apps' }, message: 'created' },
+    update('Deployment', 'web', checksum, { path: ['spec', 'replicas'], before: 3, after: 2 }),
+  ];
+  const { getOverview, run } = await open({ signals: { changes } });
+  for (const text of [(await getOverview())['recent changes'], await run('changes')])
+    expect(text).toMatch(/^.*deployment\/shop\/web.*\n {2}spec.replicas changed from 3 to 2\n80 other updates.*$/);
+  expect(await run('changes', { filter: 'other-7"' })).toContain('shop-2');
+});
+
+describe('what an error points to', () => {
+  const log = (line: string) => ({ 'shop/web': Array(5).fill(`ERROR ${line}`).join('\n') });
+  const rbac = (kind: string, path: string, fields: Record<string, unknown>) =>
+    buildObject(`${kind} rbac.authorization.k8s.io/v1`, path, fields);
+  const grant = (namespace: string, name: string) => [
+    rbac('Role', `${namespace}/${name}`, { rules: [{ verbs: ['get'], resourceNames: [name] }] }),
+    rbac('RoleBinding', `${namespace}/${name}`, {
+      roleRef: { kind: 'Role', name },
+      subjects: [{ kind: 'ServiceAccount', namespace, name: 'web' }],
+    }),
+  ];
+
+  test('includes the named object and the Roles of a refused account, within the project', async () => {
+    const objects = [
+      ...grant('shop', 'old-prices'),
+      ...grant('payroll', canary),
+      buildObject('ConfigMap', 'shop/prices', { data: { tea: '3' } }),
+    ];
+    const users = 'User "system:serviceaccount:shop:web" or system:serviceaccount:payroll:web';
+    const logs = log(`configmaps "prices" is forbidden: ${users} cannot get resource`);
+    const overview = await (await open({ objects, logs })).getOverview();
+    expect(overview['roles of serviceaccount/shop/web']).toContain('"resourceNames":["old-prices"]');
+    expect(overview['configmap/shop/prices']).toContain('tea');
+    expect(JSON.stringify(overview)).not.toContain(canary);
+  });
+
+  test('includes every policy that a refused pod must meet, and the refusal once', async () => {
+    const events = ['bcdfg', 'hjklm'].map((suffix) =>
+      buildObject('Event', `shop/web.${suffix}`, {
+        type: 'Warning',
+        reason: 'FailedCreate',
+        message: `Error creating: pods "web-7d9f-${suffix}" is forbidden: not today`,
+        lastTimestamp: at,
+        involvedObject: { kind: 'ReplicaSet', namespace: 'shop', name: 'web-7d9f' },
+      }),
+    );
+    const quota = buildObject('ResourceQuota', 'shop/team', { spec: { hard: { 'limits.cpu': '4' } } });
+    const { getOverview, run } = await open({ objects: [...events, quota] });
+    expect((await getOverview())['admission of pods in shop']).toMatch(/limits\.cpu.*\nThere is no LimitRange/);
+    expect(await run('events')).toMatch(/^.*\[and 1 similar\]$/);
+  });
+});
+
+test('a long error that the rules have cut is shown with its middle and its end', async () => {
+  const line = (port: number) =>
+    `ERROR client 10.0.0.1:${port} ${'while serving '.repeat(20)}table carts ${'called by main '.repeat(40)}was denied`;
+  const logs = { 'shop/web': [4001, 4002, 4003, 4004, 4005].map(line).join('\n') };
+  expect((await (await open({ logs })).getOverview())['logs of pod/shop/web-*']).toMatch(/table carts.*was denied/);
+});
+
+test("a dependency's new error brings its stack trace and its spec", async () => {
+  const trace =
+    'ERROR job failed\nTraceback (most recent call last):\n  File "/app/a.py", line 3\n    save(key)\nKeyError: 7';
+  const overview = await (await open({ logs: { 'shop/api': Array(5).fill(trace).join('\n') } })).getOverview();
+  expect(overview['logs of pod/shop/api-7d9f-p0 app']).toMatch(/save\(key\)\nKeyError/);
+  expect(overview).toHaveProperty(['deployment/shop/api']);
 });
 
 test('a long file is shown where an error names a setting, exactly as it is', async () => {

@@ -1,6 +1,12 @@
 import * as z from 'zod';
-import { type Change, describeFieldDiff, formatFieldPath } from '../../../../contracts/changes/change.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
+import {
+  type Change,
+  describeFieldDiff,
+  type FieldDiff,
+  formatFieldPath,
+  summarizeDiff,
+} from '../../../../contracts/changes/change.ts';
+import { formatCount, truncateText } from '../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
@@ -53,7 +59,8 @@ export const createChangesTool = (reader: ScopedReader): AgentTool<z.infer<typeo
       const items = result.items.filter((change) =>
         matches(`${formatObjectRef(change.object)} ${JSON.stringify(change)}`),
       );
-      return { type: 'cluster', from, text: joinLines(renderChanges(sortByTime(items), result.incomplete)) };
+      const lines = (filter ? renderChanges : renderTimeline)(sortByTime(items));
+      return { type: 'cluster', from, text: joinLines([...describeIncomplete(result.incomplete), ...lines]) };
     }
     const change = result.items.find((item) => getChangeId(item) === id);
     return change ? { type: 'cluster', from, text: renderChange(change) } : toNotice(from, 'No change has this ID.');
@@ -64,19 +71,36 @@ export const createChangesTool = (reader: ScopedReader): AgentTool<z.infer<typeo
 export const sortByTime = (changes: readonly Change[]): Change[] =>
   changes.toSorted((a, b) => compareStrings(b.at, a.at));
 
-/** Formats changes briefly. An incomplete list says so first, or it would be taken for proof that nothing else changed. */
-const renderChanges = (changes: readonly Change[], incomplete?: string): string[] => [
-  ...(incomplete === undefined ? [] : [`Changes may be missing: ${incomplete}`]),
-  ...changes.flatMap((change) => {
-    // A release that also updates its labels must still show its edits.
-    const diff = (change.diff ?? []).toSorted((a, b) => +a.path.includes('metadata') - +b.path.includes('metadata'));
+/** An incomplete list says so first, or it would be taken for proof that nothing else changed. */
+export const describeIncomplete = (reason: string | undefined): string[] =>
+  reason === undefined ? [] : [`Changes may be missing: ${reason}`];
+
+/** A release writes its version on each of its objects. Those on a pod are left alone, because a Service may select them. */
+const isVersionLabel = ({ path }: FieldDiff): boolean =>
+  /^metadata\.labels\.(?:(?:helm\.sh\/)?chart|app\.kubernetes\.io\/version)$/.test(formatFieldPath(path));
+
+const isChecksum = ({ path }: FieldDiff): boolean =>
+  path.at(-2) === 'annotations' && /checksum/i.test(String(path.at(-1)));
+
+/** Whether a release has only written its version on an object. */
+const isRelabeling = ({ diff = [] }: Change): boolean => diff.length > 0 && diff.every(isVersionLabel);
+
+/** Lists the fields that say most about a change. A checksum on its own may be the only sign that a Secret has changed. */
+function selectFields({ diff = [] }: Change): FieldDiff[] {
+  const edits = diff.filter((field) => !isVersionLabel(field));
+  const [fields = []] = [edits.filter((field) => !isChecksum(field)), edits, diff].filter(({ length }) => length > 0);
+  return fields.toSorted((a, b) => +a.path.includes('metadata') - +b.path.includes('metadata'));
+}
+
+const renderChanges = (changes: readonly Change[]): string[] =>
+  changes.flatMap((change) => {
+    const diff = selectFields(change);
     return [
       formatHeading(change),
       ...diff.slice(0, maxListedFields).map((field) => `  ${describeFieldDiff(field)}`),
       ...(diff.length > maxListedFields ? [`  and ${diff.length - maxListedFields} more fields`] : []),
     ];
-  }),
-];
+  });
 
 /** More objects than this are created together only by an installation. */
 const maxCreatedTogether = 4;
@@ -84,11 +108,13 @@ const togetherSeconds = 15;
 
 const isCreation = ({ type, message }: Change): boolean => (type ?? message) === 'created';
 
-/** Kubernetes creates these with every namespace. */
-const isAutomatic = ({ object: { kind, name } }: Change): boolean =>
-  kind === 'Namespace' || ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'].includes(`${kind}/${name}`);
+/** Kubernetes creates these with every namespace. Inferred changes also include the creation of everything in a new cluster. */
+const isAutomatic = ({ type, object: { kind, name, namespace } }: Change): boolean =>
+  kind === 'Namespace' ||
+  (type === undefined && namespace === undefined) ||
+  ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'].includes(`${kind}/${name}`);
 
-/** Tells the changes that may mean something on their own from the creations of many objects at once. */
+/** Tells the changes that may mean something on their own from the creations of many objects at once. New version labels are neither. */
 export function splitInstalled(changes: readonly Change[]): { single: Change[]; installed: Change[] } {
   const creations = sortByTime(changes.filter((change) => isCreation(change) && !isAutomatic(change)));
   const installed = [...Map.groupBy(creations, ({ object }) => object.namespace).values()].flatMap((group) =>
@@ -99,18 +125,38 @@ export function splitInstalled(changes: readonly Change[]): { single: Change[]; 
     }),
   );
   const omitted = new Set(installed);
-  const single = changes.filter((change) => !omitted.has(change) && !(isCreation(change) && isAutomatic(change)));
+  const single = changes.filter(
+    (change) => !omitted.has(change) && !isRelabeling(change) && !(isCreation(change) && isAutomatic(change)),
+  );
   return { single, installed: [...omitted] };
 }
 
-/** Formats changes in their order, followed by one line for the objects that were installed in each namespace. */
+/** Formats changes in their order, and counts the objects that were installed in each namespace or got a version label. */
 export function renderTimeline(changes: readonly Change[]): string[] {
   const { single, installed } = splitInstalled(changes);
   const installations = [...Map.groupBy(installed, ({ object }) => object.namespace)].map(
     ([namespace, group]) =>
       `${group.length} objects were created in ${namespace ?? 'the cluster'} from ${group.at(-1)?.at} to ${group[0]?.at}`,
   );
-  return [...renderChanges(single), ...installations];
+  const relabeled = changes.filter(isRelabeling).length;
+  const versions = relabeled > 0 ? [`${formatCount(relabeled, 'other update')} only set a version label`] : [];
+  return [...renderChanges(single), ...installations, ...versions];
+}
+
+const maxPerNamespace = 2;
+
+/** Formats the first changes of each namespace in one line each, so that a busy namespace does not hide the others. */
+export function renderBriefly(changes: readonly Change[]): string[] {
+  const { single, installed } = splitInstalled(changes);
+  const lines = [...Map.groupBy(single, ({ object }) => object.namespace).values()].flatMap((group) =>
+    group.slice(0, maxPerNamespace).map((change, index) => {
+      const { at, object, type, message } = change;
+      const summary = truncateText(summarizeDiff(selectFields(change)) || message || `${type}`, maxFieldsLength);
+      const others = index === maxPerNamespace - 1 ? group.length - maxPerNamespace : 0;
+      return `${getChangeId(change)} ${at} ${formatObjectRef(object)}: ${summary}${others > 0 ? ` (and ${others} more there)` : ''}`;
+    }),
+  );
+  return [...lines, ...renderTimeline(installed)];
 }
 
 function formatHeading(change: Change): string {

@@ -19,7 +19,7 @@ import { findObject } from '../../fixes/targets.ts';
 import { type Section, toSection, withShare } from '../budget.ts';
 import { renderEvents, renderPods, renderReplicas } from '../render.ts';
 import { describeAddresses } from './addresses.ts';
-import { renderTimeline, sortByTime, splitInstalled } from './changes.ts';
+import { describeIncomplete, renderTimeline, sortByTime, splitInstalled } from './changes.ts';
 import { describeCode } from './code.ts';
 import { describeDatabases } from './databases.ts';
 import { type Focus, findFocus } from './focus.ts';
@@ -32,6 +32,10 @@ type Namespaces = readonly (string | undefined)[];
 
 /** A shorter message could be a part of any symptom. */
 const minKnownLength = 30;
+/** The repetitions of a long message differ in the names at its start. */
+const knownEndLength = 200;
+
+const changeShares = { all: 1800, inert: 400 };
 
 /** Describes the incident's cluster, in groups of falling relevance. */
 export async function describeCluster(
@@ -48,33 +52,36 @@ export async function describeCluster(
   const onsets = listOnsets(subject.diagnosis, alertedAt);
   const focus = findFocus(cluster, subject, alertedAt);
   const changes = describeChanges(cluster, namespaces, focus);
-  const [elsewhere, databases, code] = await Promise.all([
+  const [atOnset, databases, code] = await Promise.all([
     readOnset(reader, onsets),
     describeDatabases(reader, cluster),
     describeCode(context),
   ]);
-  const { first, essential, further } = await describeSurroundings(reader, cluster, focus, {
+  const status = describeStatus(cluster, namespaces, focus, symptoms);
+  const { first, essential, further, remote } = await describeSurroundings(reader, cluster, focus, {
     symptoms: [symptoms, ...changes.lines].join('\n'),
+    warnings: status.current.join('\n'),
     notes,
     onset: onsets[0] ?? alertedAt,
     changed: changes.objects,
-    jobs: elsewhere.jobs,
+    jobs: atOnset.jobs,
+    unlinkedJobs: atOnset.unlinkedJobs,
   });
   const timed = (from: string, lines: readonly string[], share: number) =>
     toSection('cluster', from, lines.map(omitDate(cluster.at)), { share });
-  const status = describeStatus(cluster, namespaces, focus, symptoms);
   const workloads = focus.workloads.map(({ object }) => object);
   const starts = focus.newcomers.map(({ description }) => description);
-  const nothingElse = elsewhere.areJobsKnown
+  const nothingElse = atOnset.areJobsKnown
     ? 'No Job ran there, and no change is known.'
     : 'Not all Jobs could be listed.';
   const signals = describeSignals(record);
   return {
     activity: [
-      ...timed('recent changes', changes.lines, 1100),
+      ...timed('recent changes', changes.lines, changes.share),
+      ...timed('Jobs near the onset', atOnset.ownRuns, 400),
       ...(namespaces.includes(undefined)
         ? []
-        : timed('other namespaces near the onset', elsewhere.lines.length > 0 ? elsewhere.lines : [nothingElse], 500)),
+        : timed('other namespaces near the onset', atOnset.lines.length > 0 ? atOnset.lines : [nothingElse], 450)),
       ...first,
       ...withShare(databases, 1500),
       ...withShare(describeAddresses(context, cluster, workloads), 400),
@@ -93,6 +100,7 @@ export async function describeCluster(
       ...timed('warnings about pods that are healthy or gone', status.earlier, 300),
       ...toSection('notice', 'older warnings', status.old, { share: 100 }),
       ...signals.available,
+      ...remote,
     ],
   };
 }
@@ -136,7 +144,8 @@ function describeStatus(cluster: ClusterState, namespaces: Namespaces, focus: Fo
     ...format(objects.filter(isInFocus)),
     ...format(objects.filter((object) => !isInFocus(object))),
   ];
-  const isKnown = (message: string) => message.length >= minKnownLength && symptoms.includes(message);
+  const isKnown = (message: string) =>
+    message.length >= minKnownLength && symptoms.includes(message.slice(-knownEndLength));
   const renderWarnings = (events: KubeObject[]) =>
     renderEvents(
       events.filter(({ message }) => !isKnown(String(message))),
@@ -165,8 +174,6 @@ function describeChanges(cluster: ClusterState, namespaces: Namespaces, focus: F
   const keys = new Set([...focus.path.keys(), ...focus.configuration.map(toObjectKey)]);
   const isNear = ({ object, type, diff = [] }: Change) =>
     type !== 'created' && (keys.has(toTargetKey(object)) || (object.kind === 'Namespace' && diff.some(addsText)));
-  // Inferred changes include the creation of everything in a new cluster.
-  const shown = changes.filter(({ type, message, object }) => type || message !== 'created' || object.namespace);
   const isEffective = ({ object, diff = [] }: Change) =>
     diff.length === 0 ||
     // An annotation in words can say why another change was made.
@@ -176,11 +183,11 @@ function describeChanges(cluster: ClusterState, namespaces: Namespaces, focus: F
     near = [],
     other = [],
     inert = [],
-  } = Object.groupBy(shown, (change) => (isEffective(change) ? (isNear(change) ? 'near' : 'other') : 'inert'));
+  } = Object.groupBy(changes, (change) => (isEffective(change) ? (isNear(change) ? 'near' : 'other') : 'inert'));
   const objects = splitInstalled([...near, ...other])
     .single.filter((change) => change.type !== undefined || change.object.kind === 'ConfigMap')
     .flatMap(({ object }) => findObject(cluster, object) ?? []);
-  // An incomplete list says so first, or it would be taken for proof that nothing else changed.
-  const gaps = incomplete === undefined ? [] : [`Changes may be missing: ${incomplete}`];
-  return { lines: [...gaps, ...renderTimeline([...near, ...other]), ...renderTimeline(inert)], objects };
+  const lines = [...describeIncomplete(incomplete), ...renderTimeline([...near, ...other])];
+  const share = Math.min(changeShares.all, lines.join('\n').length + changeShares.inert);
+  return { lines: [...lines, ...renderTimeline(inert)], objects, share };
 }

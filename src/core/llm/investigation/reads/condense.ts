@@ -40,6 +40,7 @@ export interface RecordSelection {
 const maxLineLength = 500;
 /** A shorter record could be a part of any known error. */
 const minKnownLength = 20;
+const quotedLength = 80;
 const edgeRecords = 6;
 const mainFrames = 8;
 /** A stack frame of Java, Node.js, Python or Go. Python prints the source code below it. */
@@ -84,7 +85,7 @@ export function condenseLogs(
   /** The indexes of the lines that are shown. */
   const kept = new Map<Repeat, number[]>();
   const render = (repeat: Repeat, shown: readonly number[] = []) =>
-    shown.length === 0 ? '' : `${formatRepeat(repeat, shown, totals.get(repeat), logs.length, width)}\n`;
+    shown.length === 0 ? '' : `${formatRepeat(repeat, shown, totals.get(repeat), logs.length, { width, maxLength })}\n`;
   let room = maxLength;
   function add(repeat: Repeat, more: readonly number[]): boolean {
     const before = kept.get(repeat);
@@ -135,7 +136,14 @@ function selectRepeats(repeats: Repeat[], selection: RecordSelection | undefined
   };
   const isWanted = ({ isProblem, isDetail, last }: Repeat) =>
     errorsSince === undefined || ((isProblem || isDetail) && (last.entry.at ?? errorsSince) >= errorsSince);
-  return repeats.filter((repeat) => isWanted(repeat) && !isKnown(repeat));
+  // The rules quote only the ends of a long error, whatever level it is logged at.
+  const isQuotedInPart = ({ last: { lines } }: Repeat) => {
+    const shape = toShape(lines[0] ?? '');
+    return shape.length > 2 * quotedLength && shapes.includes(shape.slice(0, quotedLength));
+  };
+  return repeats
+    .map((repeat) => (isQuotedInPart(repeat) ? { ...repeat, isProblem: true } : repeat))
+    .filter((repeat) => isWanted(repeat) && !isKnown(repeat));
 }
 
 /** The markers with which Python underlines a part of a source line. */
@@ -212,12 +220,19 @@ const toShape = (line: string): string =>
 
 const listNumbers = (line: string): string => (line.match(/(?<=[a-z]{2}[-:]|\.\d{1,3}:)\d+/gi) ?? []).join();
 
+/** Keeps the end of a long line too, because a wrapped error ends with its cause. */
+function shorten(line: string, width: number): string {
+  if (line.length <= width) return line.toWellFormed();
+  const end = Math.floor(width / 5);
+  return truncateText(line, width - end) + line.slice(-end).toWellFormed();
+}
+
 function formatRepeat(
   { first, last, since, count, pods, isProblem }: Repeat,
   shown: readonly number[],
   total: number | undefined,
   podCount: number,
-  width: number,
+  { width, maxLength }: { width: number; maxLength: number },
 ): string {
   const notes = [
     count > 1 && `x${count}${since ? ` since ${since.slice(11, 19)}` : ''}`,
@@ -226,14 +241,15 @@ function formatRepeat(
   ].filter(Boolean);
   const [[firstHead = ''], [head = '']] = [first.lines, last.lines];
   const indexes = new Set(shown);
+  const hasRoomForFirst = 2 * Math.min(head.length, width) < 0.8 * maxLength;
   return [
     // The first error can name another host or port than the last.
-    ...(isProblem && listNumbers(firstHead) !== listNumbers(head) ? [truncateText(firstHead, width)] : []),
-    `${truncateText(head, width)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`,
+    ...(isProblem && hasRoomForFirst && listNumbers(firstHead) !== listNumbers(head)
+      ? [shorten(firstHead, width)]
+      : []),
+    `${shorten(head, width)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`,
     ...last.lines
       .slice(1)
-      .flatMap((line, index) =>
-        indexes.has(index + 1) ? truncateText(line, width) : indexes.has(index) ? omission : [],
-      ),
+      .flatMap((line, index) => (indexes.has(index + 1) ? shorten(line, width) : indexes.has(index) ? omission : [])),
   ].join('\n');
 }

@@ -33,7 +33,7 @@ import { listFocusNamespaces } from './reader.ts';
 export interface Focus {
   /** Most relevant first. A workload that is scaled to zero has no view. */
   workloads: { object: KubeObject; view: WorkloadView | undefined }[];
-  /** The workloads that the first finding, the alert and the other findings name, in that order. */
+  /** The workloads of a strong finding, of the alert, with new errors or changes, and of the other findings, in that order. */
   suspects: KubeObject[];
   /** The workloads that have just started, and may add load to the path. */
   clients: KubeObject[];
@@ -48,6 +48,7 @@ export interface Focus {
 }
 
 const maxFindings = 3;
+const strongConfidence = 0.7;
 const maxAlerting = 2;
 const maxNewcomers = 2;
 
@@ -92,12 +93,38 @@ export function findFocus(cluster: ClusterState, subject: InvestigationSubject, 
     .flatMap(({ object, isSuspect }) => (isSuspect && !path.has(toObjectKey(object)) ? object : []))
     .slice(0, maxNewcomers);
   const [first = [], ...later] = reported.map(find);
+  // A weak finding about a workload that runs is often an old error of a bystander.
+  const isStrong = (object: KubeObject) =>
+    alerting.length === 0 ||
+    (findings[0]?.confidence ?? 0) >= strongConfidence ||
+    findView(cluster, object)?.unready.length;
+  const listUsers = (object: KubeObject) =>
+    onPath.filter((user) => listConfigMaps(cluster, findView(cluster, user)).includes(object));
+  const listOthers = (items: readonly { resource: Resource }[]) =>
+    items
+      .flatMap(({ resource }) => find(resource))
+      .flatMap((object) => (object.kind === 'ConfigMap' ? listUsers(object) : object))
+      .filter((object) => !alerting.includes(object) && !first.includes(object));
+  const changed = listOthers(observations.filter(({ type }) => type === 'change'));
+  const erring = listOthers(
+    observations.filter((item) => item.type === 'log' && item.age !== 'usual' && item.isOngoing),
+  );
+  const disturbed = [...erring.slice(0, 1), ...changed.slice(0, 1), ...erring];
+  const affected = findings.slice(0, 1).flatMap((finding) => finding.affected.flatMap(find));
   return {
     workloads: listWorkloads([...starts, ...clients, ...onPath]).map((object) => ({
       object,
       view: findView(cluster, object),
     })),
-    suspects: listWorkloads([...first.slice(0, 1), ...alerting, ...first, ...later.flat()]),
+    suspects: listWorkloads([
+      ...first.slice(0, 1).filter(isStrong),
+      ...alerting,
+      ...disturbed,
+      ...first,
+      ...later.flat(),
+      ...affected,
+      ...changed,
+    ]),
     clients,
     candidates,
     others: [...new Set(starts)].filter(({ kind }) => !isWorkloadKind(kind) && kind !== 'Service'),

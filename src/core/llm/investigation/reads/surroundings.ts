@@ -12,6 +12,7 @@ import { renderRevisions } from '../render.ts';
 import { summarizeObject } from '../summarize-object.ts';
 import { describePath, type Focus, findView, listConfigMaps } from './focus.ts';
 import { noOtherRecords, readLogs } from './logs.ts';
+import { describeNamedObjects } from './named-objects.ts';
 import type { ScopedReader } from './reader.ts';
 import { describeSecretNames } from './secret-names.ts';
 
@@ -19,14 +20,18 @@ import { describeSecretNames } from './secret-names.ts';
 export interface Leads {
   /** The lines about the symptoms and changes that the model is already given. */
   symptoms: string;
+  /** The current warning events. */
+  warnings: string;
   /** The team's words: the runbook and the comments. */
   notes: string;
   /** When the failure began, at the earliest. */
   onset: Instant;
   /** The objects that were changed or created on their own, most relevant first. */
   changed: readonly KubeObject[];
-  /** The Jobs that ran at the onset. */
+  /** The Jobs that ran at the onset, in the incident's namespaces or with an address in one. */
   jobs: readonly KubeObject[];
+  /** Those that only their time connects with the incident. */
+  unlinkedJobs: readonly KubeObject[];
 }
 
 const maxSuspects = 3;
@@ -48,10 +53,10 @@ const logLimits = {
 /**
  * Describes the workloads and objects around the symptom.
  *
- * @returns The first suspects' logs and spec, what else the cause is usually in, and the rest. Each is in order of relevance.
+ * @returns The first suspects' logs and spec, what else the cause is usually in, and the rest, near and remote. Each is in order of relevance.
  */
 export async function describeSurroundings(reader: ScopedReader, cluster: ClusterState, focus: Focus, leads: Leads) {
-  const { symptoms, notes, changed, jobs } = leads;
+  const { symptoms, notes, changed, jobs, unlinkedJobs } = leads;
   const inFocus = focus.workloads.map(({ object }) => object);
   const seen = new Set<string>();
   const take = (objects: readonly KubeObject[], count: number) =>
@@ -95,23 +100,26 @@ export async function describeSurroundings(reader: ScopedReader, cluster: Cluste
     .map((object) => findView(cluster, object))
     .find((view) => view?.unready.some(({ status }) => status?.phase === 'Pending'));
   const needsSecret = blocked && listConfigReferences(blocked.template).some(({ kind }) => kind === 'Secret');
-  const first = [...suspectLogs.slice(0, 2), ...suspects.slice(0, 1).flatMap(describe(900))];
+  const mentioned = await describeNamedObjects(reader, cluster, suspects, `${errors}\n${leads.warnings}`);
+  const first = [...suspectLogs.slice(0, 2), ...suspects.slice(0, 1).flatMap(describe(900)), ...mentioned.rules];
+  const isChanged = (object: KubeObject) => changed.some((other) => toObjectKey(other) === toObjectKey(object));
   const essential = [
-    ...suspected.flatMap(describe(800)),
     ...suspectLogs.slice(2),
+    ...[...suspected, ...mentioned.objects].flatMap(describe(800)),
     ...started.flatMap(describe(600)),
     ...startedLogs,
     ...namedLogs,
+    ...listSettings([...suspects.filter(isChanged), ...started]).flatMap(describe(600)),
+    ...suspects.flatMap(describe(700)),
   ];
   const further = [
     ...listSettings(suspects).flatMap(describe(700)),
     ...toSection('cluster', 'dependency path', describePath(cluster, focus.path), { share: 600 }),
-    ...suspects.flatMap(describe(800)),
     ...(needsSecret ? withShare([await describeSecretNames(reader, blocked.namespace, { maxLength: 1000 })], 400) : []),
     // The recorded changes already say how the revisions of a changed workload differ.
-    ...suspects.filter((object) => !changed.includes(object)).flatMap((object) => describeRevisions(cluster, object)),
+    ...suspects.filter((object) => !isChanged(object)).flatMap((object) => describeRevisions(cluster, object)),
     ...noisy,
-    ...listSettings([...started, ...named, ...bystanders]).flatMap(describe(600)),
+    ...listSettings([...named, ...bystanders]).flatMap(describe(600)),
     ...toSection(
       'cluster',
       'logs without further errors',
@@ -120,7 +128,7 @@ export async function describeSurroundings(reader: ScopedReader, cluster: Cluste
     ),
     ...[...named, ...bystanders].flatMap(describe(700)),
   ];
-  return { first, essential, further };
+  return { first, essential, further, remote: unlinkedJobs.flatMap(describe(400)) };
 }
 
 const hasName = (text: string, { metadata: { name } }: KubeObject): boolean =>
