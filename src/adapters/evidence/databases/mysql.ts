@@ -14,7 +14,7 @@ const Server = z.object({
   hasPerformanceSchema: z.number(),
 });
 
-/** The variables that refuse or end a client's work. They are shown if the server does not say which were changed. */
+/** The variables that refuse or end a client's work. Only MariaDB says for all of them whether they were changed. */
 const settingsQuery = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'super_read_only', 'innodb_read_only',
   'transaction_read_only', 'tx_read_only', 'offline_mode', 'require_secure_transport', 'max_allowed_packet', 'wait_timeout',
   'lock_wait_timeout', 'innodb_lock_wait_timeout', 'max_execution_time', 'max_statement_time', 'innodb_buffer_pool_size',
@@ -28,10 +28,12 @@ const changesQueries = {
     FROM information_schema.system_variables WHERE variable_type <> 'VARCHAR' AND global_value IS NOT NULL
       AND (global_value_origin = 'SQL' OR (global_value_origin IN ('CONFIG', 'COMMAND-LINE') AND global_value <> default_value))
     ORDER BY isRuntime DESC, variable_scope <> 'SESSION', read_only, name LIMIT 50`,
+  // It reports what this session has set as a change, and then not who has set the server's value.
   mysql: `
     SELECT variable_name AS name, variable_value AS value, NULL AS standard, variable_source = 'DYNAMIC' AS isRuntime
     FROM performance_schema.variables_info JOIN performance_schema.global_variables USING (variable_name)
     WHERE variable_source <> 'COMPILED' AND variable_name NOT REGEXP 'password$|auth$|token|secret'
+      AND (variable_source <> 'DYNAMIC' OR set_user <> substring_index(current_user(), '@', 1))
       AND (variable_value REGEXP '^([0-9.]+|ON|OFF)$' OR variable_name IN ('sql_mode', 'transaction_isolation'))
     ORDER BY isRuntime DESC, name LIMIT 50`,
 };
@@ -138,9 +140,9 @@ export const readMysql = (server: ServerAddress, context: SourceContext, budget:
       const changes = Changes.parse(
         await query(changesQueries[vendor]).catch((error) => (isDenied(error) ? [] : Promise.reject(error))),
       );
-      if (changes.length === 0) return { settings, readOnly };
+      const others = vendor === 'mysql' ? settings : [];
       const runtimeSettings = changes.filter(({ isRuntime }) => isRuntime).map(formatChange);
-      return { settings: changes.map(formatChange), runtimeSettings, readOnly };
+      return { settings: [...new Set([...changes.map(formatChange), ...others])], runtimeSettings, readOnly };
     });
     return {
       ...summarizeSessions('mysql', sessions, limits),
