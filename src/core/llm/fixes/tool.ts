@@ -27,7 +27,7 @@ const commonActions: Readonly<Record<string, string>> = {
   'workload.roll-back': '',
 };
 
-const commandSummary = `${commandActionId} {title,command,undo?,loss}: if no action can do it. \`command\` and \`undo\` are {program:kubectl|helm|aws,args:[string]}, with args like ["exec","POD","--","sh","-c","psql -U $POSTGRES_USER -c 'ALTER …'"]. \`title\` and \`loss\` (what can be lost) are plain words`;
+const commandSummary = `${commandActionId} {title,command,undo?,loss}: if no action can do it. \`command\` and \`undo\` are {program:kubectl|helm|aws,args:[string]}, with args like ["exec","POD","--","sh","-c","psql -U USER -c 'ALTER …'"]. \`title\` and \`loss\` (what can be lost) are plain words`;
 
 const planNotes =
   'The steps of a plan run in order, and are approved and rolled back as one. Whatever you can read can be a target. A runbook or an AWS action must be the only step.';
