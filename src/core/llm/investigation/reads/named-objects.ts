@@ -42,7 +42,10 @@ export async function describeNamedObjects(
 /** Kubernetes writes `configmap "name"` and `configmaps/name`, and a client may escape the quotes. */
 function findNamedObjects(cluster: ClusterState, namespaces: readonly string[], errors: string): KubeObject[] {
   const objects = namedKinds.flatMap((kind) => {
-    const mention = new RegExp(`(?:${kind}|${kinds[kind].plural})(?:/| [\\\\"']{1,8})([\\w.-]{1,253})`, 'gi');
+    const mention = new RegExp(
+      `(?:${RegExp.escape(kind)}|${RegExp.escape(kinds[kind].plural)})(?:/| [\\\\"']{1,8})([\\w.-]{1,253})`,
+      'gi',
+    );
     return [...errors.matchAll(mention)].flatMap(([, name = '']) =>
       namespaces.map((namespace) => cluster.get({ kind, namespace, name })),
     );
