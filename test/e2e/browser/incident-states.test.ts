@@ -107,7 +107,11 @@ test('the first screen says where an incident stands from the alert to the recov
   });
   const { page, inspect, expectAnswers } = await openConsole(server);
   await server.deliver(server.alertPayload());
-  await server.drain();
+  // The next job would start the investigation.
+  await server.worker
+    .due()
+    .find(({ name }) => name === 'alert')
+    ?.run();
   const { id } = await server.incident();
   await expectAnswers(id, 'investigating');
 

@@ -148,9 +148,9 @@ async function setUpStack() {
   });
   const llm = await startScriptedServer(({ system, messages, tools }) => {
     if (system.includes('Transcribe')) return { json: { text: 'Unavailable' } };
-    const { issues } = JSON.parse(messages[0]?.text ?? '');
     if (tools.length > 0) return { calls: [{ tool: 'answer', reason: 'Enough.' }] };
-    // The server also asks for a summary of each incident.
+    const { issues } = JSON.parse(messages[0]?.text ?? '');
+    // The server also asks for a triage of each incident.
     if (issues === undefined) return { status: 400, message: 'not scripted' };
     const statements = [{ observation: 'o1', quote: 'system is shut down', text: 'A clean shutdown.' }];
     return {

@@ -93,7 +93,7 @@ export async function collectInitialObservations(context: ToolContext, backgroun
     ...knowledge.further,
     ...(cluster?.remote ?? []),
   ];
-  const distinct = keepFirst(sections, (section) => (section.type === 'cluster' ? section.from : section.text));
+  const distinct = keepFirst(sections, (section) => (section.type === 'context' ? section.text : section.from));
   const fitted = fitSections(distinct.map(mask), maxEvidenceLength);
   return [...fitted, ...describeHistory(background, sendLogs).map(mask)];
 }
