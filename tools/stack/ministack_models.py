@@ -99,6 +99,13 @@ def call_model(path, payload, to_bedrock):
         )
 
 
+def split_results(message):
+    """MiniStack would put the text of a message before its tool results, which must directly follow their calls."""
+    results = [block for block in message["content"] if "toolResult" in block]
+    others = [block for block in message["content"] if "toolResult" not in block]
+    return [{**message, "content": blocks} for blocks in (results, others) if blocks]
+
+
 def converse(model, _headers, body):
     request, started = json.loads(body), int(time.time() * 1000)
     if invalid := bedrock._validate_converse_request(request):
@@ -107,7 +114,7 @@ def converse(model, _headers, body):
     tools, tool_choice = bedrock._openai_tools(request.get("toolConfig"))
     payload = {
         "model": model,
-        "messages": bedrock._openai_messages(messages, system),
+        "messages": bedrock._openai_messages([part for item in messages for part in split_results(item)], system),
         "tools": tools or None,
         "tool_choice": tool_choice,
         "max_tokens": config.get("maxTokens"),
