@@ -18,7 +18,7 @@ import { recordStoredState } from '../../../src/runtime/telemetry/store.ts';
 import investigation from '../../../statemachines/investigation.asl.json' with { type: 'json' };
 import remediation from '../../../statemachines/remediation.asl.json' with { type: 'json' };
 import { buildAlertmanagerPayload } from '../../support/server/http.ts';
-import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
+import { listPendingApprovals, type PendingRequest } from '../../support/server/pending-approvals.ts';
 import { addDocument, startServerWithLlm } from '../../support/server/reasoning.ts';
 import { type TestServer, tenant } from '../../support/server/test-server.ts';
 import { busySeconds, createMeter, type Meter, meterPorts } from './quotas.ts';
@@ -68,6 +68,7 @@ export async function simulateStorm(storm: Storm) {
   };
   const unsent: unknown[] = [];
   let sent = 0;
+  let undecided: PendingRequest[] = [];
   for (let second = 0; second < 60 * (storm.minutes + maxDelayMinutes); second++) {
     meter.state.seconds = second;
     for (; sent < Math.min(total, ((second + 1) * storm.incidentsPerMinute) / 60); sent++) {
@@ -87,13 +88,15 @@ export async function simulateStorm(storm: Storm) {
       const isChosen = ({ id, namespace = '' }: Incident) =>
         emailed.has(id) && Number(namespace.replace('team-', '')) % storm.approveEvery === 0;
       const chosen = new Set((await listIncidents(store)).filter(isChosen).map(({ id }) => id));
-      for (const request of await listPendingApprovals(store, tenant)) {
-        if (!chosen.has(request.incident)) continue;
-        const body = { verdict: 'approved', planHash: request.planHash };
-        meter.take('API Gateway: requests (`requestsPerSecond`)');
-        meter.take('Lambda: concurrent executions', busySeconds.invocation);
-        if ((await server.decide(request, { as: 'ada', body })).status < 300) approved.add(request.incident);
-      }
+      undecided = (await listPendingApprovals(store, tenant)).filter(({ incident }) => chosen.has(incident));
+    }
+    // A user decides one request at a time.
+    const request = undecided.shift();
+    if (request !== undefined) {
+      const body = { verdict: 'approved', planHash: request.planHash };
+      meter.take('API Gateway: requests (`requestsPerSecond`)');
+      meter.take('Lambda: concurrent executions', busySeconds.invocation);
+      if ((await server.decide(request, { as: 'ada', body })).status < 300) approved.add(request.incident);
     }
     if (second % 60 === 59 && isDeepStrictEqual(await countTotals(), getExpectedTotals(storm))) break;
     server.advance(1);

@@ -54,5 +54,6 @@ test('an investigation resumes after all models have failed for two minutes', { 
   const calls = await investigate(totalOutage.name);
   const firstReply = calls.find(({ status }) => status === 'succeeded') ?? expect.unreachable();
   expect(secondsBetween(calls[0]?.at ?? firstReply.at, firstReply.at)).toBeGreaterThan(totalOutage.seconds - 5);
-  expect(new Set(calls.flatMap(({ failure, model }) => (failure ? model : []))).size).toBe(4);
+  // An investigation asks only the two models of the strong tier.
+  expect(new Set(calls.flatMap(({ failure, model }) => (failure ? model : []))).size).toBe(2);
 });
