@@ -93,7 +93,10 @@ test('the agent reads the cluster and the knowledge base, and a question is answ
   const question = await waitFor('the answer', async () =>
     (await get<QuestionList>(`/incidents/${incident}/questions`)).items.find(({ status }) => status !== 'pending'),
   );
-  expect(question, JSON.stringify(question)).toMatchObject({ status: 'answered', answer: { model: expect.stringContaining('sonnet') } });
+  expect(question, JSON.stringify(question)).toMatchObject({
+    status: 'answered',
+    answer: { model: expect.stringContaining('sonnet') },
+  });
   const { items } = await get<{ items: Conversation[] }>(`/incidents/${incident}/conversations?id=${question.id}`);
   expect(items[0]?.steps[0]).toMatchObject({ tool: 'objects', output: expect.stringContaining('kubernetes') });
 });
