@@ -10,11 +10,11 @@ from pathlib import Path
 
 import gguf
 import numpy as np
-from huggingface_hub import snapshot_download
+from huggingface_hub import hf_hub_download
 
-source = Path(
-    snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"])
-)
+source = Path(sys.argv[2])
+for file in ("config.json", "tokenizer.json", "tokenizer_config.json", "model.safetensors"):
+    hf_hub_download(sys.argv[1], file, local_dir=source)
 config = json.loads((source / "config.json").read_text())
 tokenizer = json.loads((source / "tokenizer.json").read_text(encoding="utf-8"))
 heads = {"q_proj": config["num_attention_heads"], "k_proj": config["num_key_value_heads"]}
