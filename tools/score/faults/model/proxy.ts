@@ -79,7 +79,7 @@ async function forward(socketPath: string, incoming: IncomingMessage, body: Buff
  * Starts the proxy inside the node.
  *
  * @param socketPath - Where `serveModel` listens.
- * @param warn - Is told of a request that belongs to no trial, once the first trial has begun.
+ * @param warn - Is called for a request that belongs to no trial, once the first trial has begun.
  */
 export async function startModelProxy(
   socketPath: string,
