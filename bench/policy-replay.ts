@@ -4,7 +4,6 @@ import { readLayerConfig } from '../src/adapters/filesystem/default-config.ts';
 import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../src/adapters/store/sqlite/store.ts';
 import { replayPageSize } from '../src/contracts/api/policy.ts';
-import { runReplay } from '../src/contracts/api/policy-replay.ts';
 import { addSeconds } from '../src/contracts/common/time.ts';
 import type { Incident } from '../src/contracts/incidents/incident.ts';
 import type { Policy } from '../src/contracts/remediation/policy.ts';
@@ -17,6 +16,7 @@ import { createItem, parseItem, schemas } from '../src/core/platform/store/schem
 import { createSettingsReader } from '../src/core/platform/store/settings.ts';
 import { evaluatePolicy } from '../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../src/core/policy/facts.ts';
+import { runReplay } from '../src/views/api/policy-replay.ts';
 import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 

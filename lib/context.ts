@@ -3,13 +3,13 @@ import { resolve } from 'node:path';
 import * as z from 'zod';
 import { EvidenceArn } from '../src/adapters/evidence/permissions.ts';
 import type { EvidenceConfig } from '../src/adapters/evidence/registry.ts';
-import { AwsActionResources, defaultLogGroups } from '../src/contracts/aws/permissions.ts';
 import { AwsRegion } from '../src/contracts/aws/resources.ts';
 import { AccountId } from '../src/contracts/deployment/clusters.ts';
-import { parseInferenceProfile, parseModelList } from '../src/contracts/llm/bedrock-model.ts';
 import { TenantId } from '../src/contracts/tenancy/tenant.ts';
 import { DeployedCluster, type DeployedEksCluster } from '../src/runtime/aws/deployed-clusters.ts';
 import { locateDocs } from '../src/runtime/local/docs.ts';
+import { AwsActionResources, defaultLogGroups } from '../src/shared/aws/permissions.ts';
+import { parseInferenceProfile, parseModelList } from '../src/shared/llm/bedrock-model.ts';
 import { functionIds } from './lambda/function-specs.ts';
 import { defaultConfigMountPath } from './paths.ts';
 

@@ -9,7 +9,7 @@ import {
   metricCatalog,
   metricNames,
   serviceName,
-} from '../src/contracts/deployment/metrics.ts';
+} from '../src/shared/deployment/metrics.ts';
 
 const statistics = { counter: Stats.SUM, gauge: Stats.MAXIMUM, histogram: Stats.p(95) };
 const width = 8;

@@ -1,7 +1,7 @@
 import type { Stack } from 'aws-cdk-lib';
 import { modelSecretNames } from '../src/adapters/aws/permissions.ts';
 import type { Environment } from '../src/contracts/deployment/environment.ts';
-import { getFoundationModel, parseInferenceProfile, parseModelList } from '../src/contracts/llm/bedrock-model.ts';
+import { getFoundationModel, parseInferenceProfile, parseModelList } from '../src/shared/llm/bedrock-model.ts';
 import type { DeployContext } from './context.ts';
 import { secretArn } from './iam/cluster-access.ts';
 import { getModelIds } from './model-ids.ts';

@@ -16,7 +16,7 @@ export const targets = {
   },
   console: {
     folder: join(root, 'dist', 'console'),
-    sources: [...sharedSources, 'console', 'src/contracts', 'tools/console'],
+    sources: [...sharedSources, 'console', 'src/text', 'src/contracts', 'src/shared', 'src/views', 'tools/console'],
   },
 };
 

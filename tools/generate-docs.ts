@@ -1,12 +1,6 @@
-import {
-  attemptLabels,
-  incidentLabels,
-  planLabels,
-  type StatusLabel,
-  stepLabels,
-  transitions,
-} from '../src/contracts/incidents/lifecycle.ts';
+import { type StatusLabel, transitions } from '../src/contracts/incidents/lifecycle.ts';
 import { listCausesFixedBy } from '../src/core/diagnosis/causes/derive.ts';
+import { attemptLabels, incidentLabels, planLabels, stepLabels } from '../src/views/incidents/lifecycle.ts';
 // Usage: node tools/generate-docs.ts [--check]
 // Generates part of docs/reference/, and the Helm chart's RBAC rules, from the source code.
 // With --check, reports outdated files instead.
@@ -22,17 +16,18 @@ import { buildProgram } from '../src/cli/program.ts';
 import { buildAlertJsonSchema } from '../src/contracts/alerts/generic.ts';
 import { routes, routeWiring } from '../src/contracts/api/routes/registry.ts';
 import { errorCodes } from '../src/contracts/common/errors.ts';
-import { SettingName, settingDescriptions } from '../src/contracts/config/settings.ts';
-import { metricCatalog, metricPrefix } from '../src/contracts/deployment/metrics.ts';
+import { SettingName } from '../src/contracts/config/settings.ts';
 import { stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
-import { alwaysNeedsApproval } from '../src/contracts/remediation/approval-reasons.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
 import { workloadKinds } from '../src/core/evidence/cluster/workloads/kinds.ts';
 import { type Lifetime, lifetimes } from '../src/core/incidents/retention/lifetimes.ts';
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
+import { metricCatalog, metricPrefix } from '../src/shared/deployment/metrics.ts';
+import { settingDescriptions } from '../src/views/config/settings.ts';
+import { alwaysNeedsApproval } from '../src/views/remediation/approval-reasons.ts';
 import { renderChartRules } from './chart-rules.ts';
 import { renderDatabaseReference } from './database-reference.ts';
 import { describedElsewhere, listSettingFields } from './settings-reference.ts';

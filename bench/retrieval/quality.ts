@@ -1,9 +1,9 @@
 import { mean } from 'simple-statistics';
 import { disabledReranker } from '../../src/adapters/shared/embeddings.ts';
 import { createSqliteKnowledgeIndex } from '../../src/adapters/store/sqlite/knowledge-index.ts';
-import { getPassageText } from '../../src/contracts/knowledge/text.ts';
 import { searchIndex } from '../../src/core/knowledge/retrieval/search.ts';
 import { createSearchModels } from '../../src/runtime/local/knowledge.ts';
+import { getPassageText } from '../../src/shared/knowledge/text.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from '../support/measurement.ts';
 import { pollUntil } from '../support/process.ts';
 import { createSettings, loadChunks, loadQueries } from './corpus.ts';

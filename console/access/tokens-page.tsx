@@ -1,9 +1,10 @@
 import { type ReactNode, useState } from 'react';
 import type { TokenView } from '../../src/contracts/api/auth.ts';
-import { describeCredential } from '../../src/contracts/auth/principal.ts';
-import { scopeDescriptions, TokenScope } from '../../src/contracts/auth/scopes.ts';
+import { TokenScope } from '../../src/contracts/auth/scopes.ts';
 import { toCallerCredential } from '../../src/contracts/auth/token.ts';
-import { signInNote } from '../../src/contracts/auth/user.ts';
+import { describeCredential } from '../../src/views/auth/principal.ts';
+import { scopeDescriptions } from '../../src/views/auth/scopes.ts';
+import { signInNote } from '../../src/views/auth/user.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { useIsShown } from '../app/features.ts';

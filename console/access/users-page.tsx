@@ -1,8 +1,8 @@
 import { type ReactNode, useState } from 'react';
-import type { RequestBody } from '../../src/contracts/api/client.ts';
 import { CreateUserRequest, type SignInLink, type SignInState, type UserView } from '../../src/contracts/api/users.ts';
 import { Role } from '../../src/contracts/auth/user.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
+import type { RequestBody } from '../../src/shared/api/client.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { useIsShown } from '../app/features.ts';

@@ -12,7 +12,7 @@ import {
   listHelpMetrics,
   listLearningMetrics,
   listOutcomeMetrics,
-} from '../../src/contracts/learning/format.ts';
+} from '../../src/views/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EmptyState, QueryContent } from '../components/section.tsx';

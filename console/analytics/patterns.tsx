@@ -4,7 +4,7 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Comparison, PatternReport, StrategyResult } from '../../src/contracts/api/analytics.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import { describeChance, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
+import { describeChance, formatRecord, formatSeconds } from '../../src/views/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';

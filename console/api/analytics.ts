@@ -1,6 +1,6 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
-import type { PagedRouteId, RouteRequest } from '../../src/contracts/api/client.ts';
 import type { RouteId } from '../../src/contracts/api/routes/registry.ts';
+import type { PagedRouteId, RouteRequest } from '../../src/shared/api/client.ts';
 import { api } from './client.ts';
 import { buildPagedQuery } from './queries.ts';
 

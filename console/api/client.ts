@@ -1,6 +1,6 @@
-import { createClient, type HttpRequest, type HttpResult } from '../../src/contracts/api/client.ts';
 import { Bytes } from '../../src/contracts/api/common.ts';
 import { Problem } from '../../src/contracts/common/errors.ts';
+import { createClient, type HttpRequest, type HttpResult } from '../../src/shared/api/client.ts';
 import { logFailedRequest } from './error-log.ts';
 
 /** A failed API request. `status` is 0 for a network error and -1 for an error in the console. */

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import type { RouteRequest } from '../../src/contracts/api/client.ts';
+import type { RouteRequest } from '../../src/shared/api/client.ts';
 import { api } from './client.ts';
 
 /** Queries every page of a list that is small enough to filter in the browser. */

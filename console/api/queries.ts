@@ -1,8 +1,8 @@
 import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
-import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../src/contracts/api/client.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import { isSettled } from '../../src/contracts/incidents/lifecycle.ts';
+import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../src/shared/api/client.ts';
 import { api } from './client.ts';
 
 /** React Query cache keys. */

@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query';
 import { createContext, type ReactNode, useContext, useEffect, useState } from 'react';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StreamEvent } from '../../src/contracts/incidents/event-stream.ts';
-import { type ConnectionState, connectEventStream } from '../../src/contracts/incidents/event-stream-client.ts';
+import { type ConnectionState, connectEventStream } from '../../src/shared/incidents/event-stream-client.ts';
 import { api } from '../api/client.ts';
 import { applyEvents, refreshAfterReconnect } from '../api/invalidation.ts';
 

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import type { NamedStrategy } from '../../src/contracts/api/analytics.ts';
-import { formatScope } from '../../src/contracts/learning/strategy.ts';
+import { formatScope } from '../../src/views/learning/strategy.ts';
 import { useReport } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import { formatWeekly, parseWeekly, WeeklyWindow } from '../../src/contracts/common/time.ts';
-import { describeFreezeTimes, Freeze } from '../../src/contracts/remediation/policy.ts';
+import { Freeze } from '../../src/contracts/remediation/policy.ts';
+import { describeFreezeTimes } from '../../src/views/remediation/policy.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { weeklyField } from '../components/weekly-field.ts';
 import type { SettingForm } from '../settings/setting-form.tsx';

@@ -2,14 +2,9 @@ import Alert from '@cloudscape-design/components/alert';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import type { ReactNode } from 'react';
 import type { AutonomySettings } from '../../src/contracts/learning/settings.ts';
-import { alwaysNeedsApproval } from '../../src/contracts/remediation/approval-reasons.ts';
-import {
-  BandFlags,
-  isAutomatic,
-  listConditions,
-  type Policy,
-  type PolicyCondition,
-} from '../../src/contracts/remediation/policy.ts';
+import { BandFlags, isAutomatic, type Policy, type PolicyCondition } from '../../src/contracts/remediation/policy.ts';
+import { alwaysNeedsApproval } from '../../src/views/remediation/approval-reasons.ts';
+import { listConditions } from '../../src/views/remediation/policy.ts';
 import { type Field, splitChoices } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { FieldSection, type SettingForm } from '../settings/setting-form.tsx';

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
-import { isAsking, withholdCommands } from '../../src/contracts/decision/steps.ts';
+import { isAsking, withholdCommands } from '../../src/views/decision/steps.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 

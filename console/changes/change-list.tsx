@@ -3,17 +3,13 @@ import Button from '@cloudscape-design/components/button';
 import Link from '@cloudscape-design/components/link';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
-import { type CommitRange, describeCommitRange, shortenRevision } from '../../src/contracts/changes/commits.ts';
-import {
-  type ChangeReport,
-  type ChangeView,
-  formatChangeTime,
-  listChangeFacts,
-  type ShownField,
-} from '../../src/contracts/changes/report.ts';
-import { noChangesMessage } from '../../src/contracts/changes/sentence.ts';
-import { formatResource } from '../../src/contracts/common/resource.ts';
+import type { CommitRange } from '../../src/contracts/changes/commits.ts';
+import type { ChangeReport, ChangeView, ShownField } from '../../src/contracts/changes/report.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import { describeCommitRange, shortenRevision } from '../../src/views/changes/commits.ts';
+import { formatChangeTime, listChangeFacts } from '../../src/views/changes/report.ts';
+import { noChangesMessage } from '../../src/views/changes/sentence.ts';
+import { formatResource } from '../../src/views/common/resource.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { InlineText, Message, Sentence } from '../components/untrusted-text.tsx';

@@ -2,7 +2,7 @@ import Input, { type InputProps } from '@cloudscape-design/components/input';
 import Modal from '@cloudscape-design/components/modal';
 import { type ReactNode, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { containsWords } from '../../src/contracts/incidents/filter.ts';
+import { containsWords } from '../../src/views/incidents/filter.ts';
 import { useIncidentList, useIncidentSearch } from '../api/incident-list.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { formatRelativeTime } from '../view-models/format.ts';

@@ -1,7 +1,7 @@
 import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import { type ReactNode, useContext } from 'react';
-import { withCommandPrefix } from '../../src/contracts/incidents/overview.ts';
-import { getClientCommand } from '../../src/contracts/setup/steps.ts';
+import { withCommandPrefix } from '../../src/views/incidents/overview.ts';
+import { getClientCommand } from '../../src/views/setup/steps.ts';
 import { SiteContext } from '../app/session.ts';
 
 /** Replaces a leading `mendgate` with the invocation that reaches this server. Other text is unchanged. */

@@ -1,9 +1,9 @@
 import Link from '@cloudscape-design/components/link';
 import { createContext, Fragment, type ReactNode, use } from 'react';
-import { listDiffLines } from '../../src/contracts/changes/report.ts';
 import type { EvidenceLine, LogStore } from '../../src/contracts/diagnosis/evidence.ts';
-import { formatCitedLine } from '../../src/contracts/diagnosis/evidence.ts';
 import type { Exhibit } from '../../src/contracts/incidents/overview.ts';
+import { listDiffLines } from '../../src/views/changes/report.ts';
+import { formatCitedLine } from '../../src/views/diagnosis/evidence.ts';
 import { groupEvidence } from '../view-models/evidence.ts';
 import { pluralize } from '../view-models/format.ts';
 import { Clamp } from './clamp.tsx';

@@ -5,8 +5,9 @@ import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
-import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
-import { type SafetyLevel, safetyLevelLabels } from '../../src/contracts/remediation/safety.ts';
+import type { SafetyLevel } from '../../src/contracts/remediation/safety.ts';
+import { opinionLabel } from '../../src/views/llm/opinion.ts';
+import { safetyLevelLabels } from '../../src/views/remediation/safety.ts';
 
 const severityColors = {
   critical: 'severity-critical',

@@ -1,6 +1,6 @@
 import Markdown, { type MarkdownToJSX, RuleType } from 'markdown-to-jsx/react';
 import { Fragment, type ReactNode } from 'react';
-import { sanitizeText } from '../../src/contracts/common/text.ts';
+import { sanitizeText } from '../../src/text/text.ts';
 
 /** The author chooses a link's text, so the host is shown too. Any other address than HTTP or HTTPS becomes text. */
 function SafeLink({ href = '', children }: { href?: string; children?: ReactNode }): ReactNode {

@@ -1,5 +1,5 @@
 import { createContext, type ReactNode, use, useSyncExternalStore } from 'react';
-import { localizeTimes } from '../../src/contracts/common/time-zone.ts';
+import { localizeTimes } from '../../src/views/common/time-zone.ts';
 import { formatRelativeTime, formatTimestamp, timeZone } from '../view-models/format.ts';
 
 const tickMs = 10_000;

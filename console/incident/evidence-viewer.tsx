@@ -8,14 +8,10 @@ import TextFilter from '@cloudscape-design/components/text-filter';
 import { keepPreviousData, useInfiniteQuery, useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { compareByTime } from '../../src/contracts/common/time.ts';
-import {
-  type EvidenceItem,
-  EvidenceType,
-  formatEvidence,
-  selectLines,
-} from '../../src/contracts/incidents/evidence.ts';
+import { type EvidenceItem, EvidenceType } from '../../src/contracts/incidents/evidence.ts';
 import type { EvidenceRecord } from '../../src/contracts/incidents/incident.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
+import { formatEvidence, selectLines } from '../../src/views/incidents/evidence.ts';
 import { api, saveAs, toApiError } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';

@@ -1,7 +1,8 @@
 // The parts of a `Header`, which the incident's page, the approvals page and the page of an email's link share.
 
 import type { ReactNode } from 'react';
-import { findOldReadingTime, type Header, hasNow } from '../../src/contracts/incidents/header.ts';
+import type { Header } from '../../src/contracts/incidents/header.ts';
+import { findOldReadingTime, hasNow } from '../../src/views/incidents/header.ts';
 import { Answer } from '../components/answer.tsx';
 import { Clamp } from '../components/clamp.tsx';
 import { Exhibits } from '../components/evidence-lines.tsx';

@@ -8,8 +8,8 @@ import {
   type MeasurementCell,
   type MeasurementRow,
   maxSummaryRows,
-} from '../../src/contracts/remediation/measurement-rows.ts';
-import { getMeasuredTitle } from '../../src/contracts/remediation/verification.ts';
+} from '../../src/views/remediation/measurement-rows.ts';
+import { getMeasuredTitle } from '../../src/views/remediation/verification.ts';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { InlineText, Sentence } from '../components/untrusted-text.tsx';
 import { toDisplayLine } from '../view-models/text.ts';

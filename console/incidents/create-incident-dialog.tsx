@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
-import type { RequestBody } from '../../src/contracts/api/client.ts';
+import type { RequestBody } from '../../src/shared/api/client.ts';
 import { api } from '../api/client.ts';
 import { useClusters } from '../api/tenancy.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';

@@ -2,7 +2,7 @@ import type { SelectProps } from '@cloudscape-design/components/select';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { type ReactNode, useMemo } from 'react';
 import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
-import { incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
+import { incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { FilterSelect } from '../components/filter-select.tsx';
 import { type Filter, filterFields, type LoadedIncidents, type SortOrder } from '../view-models/incident-rows.ts';
 import { toDisplayLine } from '../view-models/text.ts';

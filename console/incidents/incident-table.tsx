@@ -5,7 +5,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { getStatusName, incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
+import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { Status } from '../components/labels.tsx';
 import { useNow } from '../components/time.tsx';
 import { formatAge, formatTimestamp, pluralize } from '../view-models/format.ts';

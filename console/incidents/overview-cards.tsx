@@ -1,8 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { getStatusName, hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
+import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
+import { getStatusName } from '../../src/views/incidents/lifecycle.ts';
 import { api } from '../api/client.ts';
 import { maxPolledApprovals, useApprovalRequests, useTemporaryChanges } from '../api/queries.ts';
 import { refreshIntervalMs, usePollIntervalMs } from '../app/event-stream-provider.tsx';

@@ -1,7 +1,7 @@
 import { AlertSource } from '../../src/contracts/alerts/alert.ts';
-import { mappingNames } from '../../src/contracts/alerts/mappings.ts';
 import { alertSources } from '../../src/contracts/alerts/sources.ts';
 import type { WebhookCredentials, WebhookView } from '../../src/contracts/api/webhooks.ts';
+import { mappingNames } from '../../src/shared/alerts/mappings.ts';
 import { api } from '../api/client.ts';
 import { isOwner } from '../app/session.ts';
 import { confirm, type Field, type FormValues } from '../components/form-dialog.tsx';

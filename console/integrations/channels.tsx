@@ -7,12 +7,11 @@ import {
   type ChannelStatus,
   ChannelType,
   channelCredentialPrefix,
-  formatDestination,
-  formatRouting,
   getCredentialType,
 } from '../../src/contracts/channels/channel.ts';
-import { buildSlackManifest } from '../../src/contracts/channels/slack.ts';
 import { formatIssues } from '../../src/contracts/common/errors.ts';
+import { formatDestination, formatRouting } from '../../src/views/channels/channel.ts';
+import { buildSlackManifest } from '../../src/views/channels/slack.ts';
 import { projectsField } from '../access/projects-field.ts';
 import { api } from '../api/client.ts';
 import { canApprove, isOwner } from '../app/session.ts';

@@ -1,9 +1,6 @@
-import type { RequestBody } from '../../src/contracts/api/client.ts';
 import {
   allowsModelSql,
   credentialTypes,
-  formatAccess,
-  formatAddress,
   modelSqlAccess,
   type NamedConnection,
   sharedAccess,
@@ -15,6 +12,8 @@ import {
   tenantTag,
 } from '../../src/contracts/connectors/credential.ts';
 import { ConnectionType } from '../../src/contracts/connectors/request.ts';
+import type { RequestBody } from '../../src/shared/api/client.ts';
+import { formatAccess, formatAddress } from '../../src/views/connectors/connection.ts';
 import { api } from '../api/client.ts';
 import { canApprove, isOwner } from '../app/session.ts';
 import { type Field, splitList } from '../components/form-dialog.tsx';

@@ -1,7 +1,7 @@
 // The integrations that belong to the server's configuration or the AWS deployment, which no form can change.
 import { getIdentityName } from '../../src/contracts/deployment/clusters.ts';
 import { LlmTier } from '../../src/contracts/llm/call.ts';
-import { setupSteps } from '../../src/contracts/setup/steps.ts';
+import { setupSteps } from '../../src/views/setup/steps.ts';
 import { api } from '../api/client.ts';
 import { canApprove, isOwner } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';

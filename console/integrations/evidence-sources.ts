@@ -1,12 +1,11 @@
 import {
   type EvidenceSourceType,
   formatOptionValue,
-  formatSourceOptions,
-  formatSourceScope,
   parseOptionValue,
   type SourceOption,
   type StoredSource,
 } from '../../src/contracts/diagnosis/evidence-sources.ts';
+import { formatSourceOptions, formatSourceScope } from '../../src/views/diagnosis/evidence-sources.ts';
 import { api } from '../api/client.ts';
 import { isOwner } from '../app/session.ts';
 import { type Field, type FormValues, splitList } from '../components/form-dialog.tsx';

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import type { SetupStep } from '../../src/contracts/api/setup.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
-import type { KnownSite } from '../../src/contracts/setup/steps.ts';
+import type { KnownSite } from '../../src/views/setup/steps.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import type { Dialogs, Test } from '../components/resource-table.tsx';
 import type { NewSecret } from '../components/secret-alert.tsx';

@@ -1,7 +1,6 @@
 import { formatIssues } from '../../src/contracts/common/errors.ts';
 import {
   ConnectRepositoryRequest,
-  describeUses,
   formatMapping,
   GitProvider,
   parseMapping,
@@ -9,6 +8,7 @@ import {
   type Repository,
   SourceMapping,
 } from '../../src/contracts/gitops/repository.ts';
+import { describeUses } from '../../src/views/gitops/repository.ts';
 import { api } from '../api/client.ts';
 import { isOwner } from '../app/session.ts';
 import { type Field, splitChoices, splitList } from '../components/form-dialog.tsx';

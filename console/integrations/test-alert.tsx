@@ -7,7 +7,7 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { TestAlertCheck } from '../../src/contracts/api/setup.ts';
-import { runTestAlert } from '../../src/contracts/setup/test-alert.ts';
+import { runTestAlert } from '../../src/views/setup/test-alert.ts';
 import { api } from '../api/client.ts';
 import { ErrorAlert, LazyDetails } from '../components/section.tsx';
 import { Message } from '../components/untrusted-text.tsx';

@@ -10,8 +10,8 @@ import {
   toDecisionFields,
 } from '../../src/contracts/api/approvals.ts';
 import { hasRawParams } from '../../src/contracts/changes/revert.ts';
-import { type Answer, listAnswers } from '../../src/contracts/decision/answers.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
+import { type Answer, listAnswers } from '../../src/views/decision/answers.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { Message } from '../components/untrusted-text.tsx';

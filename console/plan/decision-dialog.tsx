@@ -10,7 +10,7 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, type DecisionRequest, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
-import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
+import { formatSchedule } from '../../src/views/remediation/timing.ts';
 import { InlineText, Sentence } from '../components/untrusted-text.tsx';
 import { timeZone } from '../view-models/format.ts';
 import { DecisionView } from './decision-view.tsx';

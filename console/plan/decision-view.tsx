@@ -1,9 +1,9 @@
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import type { ReactNode } from 'react';
-import { formatPlanLocation, isAllInDiff } from '../../src/contracts/decision/change.ts';
-import { type Entry, type PlanContext, toEntries } from '../../src/contracts/decision/section.ts';
-import { describeDecision } from '../../src/contracts/decision/view.ts';
+import { formatPlanLocation, isAllInDiff } from '../../src/views/decision/change.ts';
+import { type Entry, type PlanContext, toEntries } from '../../src/views/decision/section.ts';
+import { describeDecision } from '../../src/views/decision/view.ts';
 import { Answer } from '../components/answer.tsx';
 import { Clamp } from '../components/clamp.tsx';
 import { SafetyLabel } from '../components/labels.tsx';

@@ -2,8 +2,8 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import { describeDryRun } from '../../src/contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../src/contracts/remediation/plan.ts';
+import { describeDryRun } from '../../src/views/remediation/dry-run.ts';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
 

@@ -1,6 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import { type ReactNode, useState } from 'react';
-import type { Change } from '../../src/contracts/decision/section.ts';
+import type { Change } from '../../src/views/decision/section.ts';
 import { useIsTaller } from '../components/clamp.tsx';
 import { Diff } from '../components/diff.tsx';
 

@@ -1,10 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { type ApprovalDetails, ReportRequest } from '../../src/contracts/api/approvals.ts';
-import { needsExitStatus, type StepView } from '../../src/contracts/decision/steps.ts';
-import { hasVerification } from '../../src/contracts/remediation/description.ts';
+import type { StepView } from '../../src/contracts/decision/steps.ts';
 import { findFailedStep, StepReport } from '../../src/contracts/user-steps/report.ts';
-import { listStepReports } from '../../src/contracts/user-steps/status-line.ts';
+import { needsExitStatus } from '../../src/views/decision/steps.ts';
+import { hasVerification } from '../../src/views/remediation/description.ts';
+import { listStepReports } from '../../src/views/user-steps/status-line.ts';
 import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';

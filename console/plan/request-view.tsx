@@ -4,7 +4,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
-import { isAsking } from '../../src/contracts/decision/steps.ts';
+import { isAsking } from '../../src/views/decision/steps.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove } from '../app/session.ts';

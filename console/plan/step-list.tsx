@@ -1,8 +1,9 @@
 import Box from '@cloudscape-design/components/box';
 import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import type { ReactNode } from 'react';
-import { sanitizeText } from '../../src/contracts/common/text.ts';
-import { formatStep, type StepView } from '../../src/contracts/decision/steps.ts';
+import type { StepView } from '../../src/contracts/decision/steps.ts';
+import { sanitizeText } from '../../src/text/text.ts';
+import { formatStep } from '../../src/views/decision/steps.ts';
 import { Clamp } from '../components/clamp.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 

@@ -6,7 +6,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { describeInput } from '../../src/contracts/remediation/plan.ts';
+import { describeInput } from '../../src/views/remediation/plan.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { Message } from '../components/untrusted-text.tsx';

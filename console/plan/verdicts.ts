@@ -1,6 +1,6 @@
 import type { ApprovalDetails, DecisionChoice } from '../../src/contracts/api/approvals.ts';
-import { hasVerification } from '../../src/contracts/remediation/description.ts';
 import { skipChoice } from '../../src/contracts/remediation/remediation.ts';
+import { hasVerification } from '../../src/views/remediation/description.ts';
 
 /** An approver's response to an approval request. */
 export type Verdict = Exclude<DecisionChoice, 'need_more_info'>;

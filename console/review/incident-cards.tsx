@@ -4,7 +4,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, Suspense, useState } from 'react';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
-import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
+import { formatSchedule } from '../../src/views/remediation/timing.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';

@@ -4,18 +4,10 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
-import {
-  formatRunbookProblem,
-  listRunbookSections,
-  type RunbookProblem,
-  type RunbookStep,
-} from '../../src/contracts/runbooks/definition.ts';
-import {
-  describeRunbookAudience,
-  describeRunbookStatus,
-  type Runbook,
-  type RunbookVersion,
-} from '../../src/contracts/runbooks/runbook.ts';
+import type { RunbookProblem, RunbookStep } from '../../src/contracts/runbooks/definition.ts';
+import type { Runbook, RunbookVersion } from '../../src/contracts/runbooks/runbook.ts';
+import { formatRunbookProblem, listRunbookSections } from '../../src/views/runbooks/definition.ts';
+import { describeRunbookAudience, describeRunbookStatus } from '../../src/views/runbooks/runbook.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { InlineText, Paragraph, TextBlock } from '../components/untrusted-text.tsx';

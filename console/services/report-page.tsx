@@ -8,14 +8,9 @@ import Table from '@cloudscape-design/components/table';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useParams } from 'wouter';
-import { explainMissingReport } from '../../src/contracts/api/services.ts';
-import {
-  formatFix,
-  formatMetrics,
-  formatSummary,
-  type Issue,
-  type ProbeReport,
-} from '../../src/contracts/probes/report.ts';
+import type { Issue, ProbeReport } from '../../src/contracts/probes/report.ts';
+import { explainMissingReport } from '../../src/views/api/services.ts';
+import { formatFix, formatMetrics, formatSummary } from '../../src/views/probes/report.ts';
 import { api, saveAs } from '../api/client.ts';
 import { useRun } from '../api/services.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';

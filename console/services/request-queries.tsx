@@ -4,15 +4,11 @@ import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import type { RequestBody } from '../../src/contracts/api/client.ts';
-import { formatResource } from '../../src/contracts/common/resource.ts';
-import {
-  type CounterPreview,
-  describeCounts,
-  describeMatch,
-  listMatchedLabels,
-} from '../../src/contracts/probes/request-queries.ts';
+import { type CounterPreview, describeCounts } from '../../src/contracts/probes/request-queries.ts';
 import { ProbeSettings, setRequestQueries, type VerifyEntry } from '../../src/contracts/probes/settings.ts';
+import type { RequestBody } from '../../src/shared/api/client.ts';
+import { formatResource } from '../../src/views/common/resource.ts';
+import { describeMatch, listMatchedLabels } from '../../src/views/probes/request-queries.ts';
 import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
 import { useClusters } from '../api/tenancy.ts';

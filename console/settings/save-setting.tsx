@@ -1,8 +1,8 @@
 import Alert from '@cloudscape-design/components/alert';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import type { RequestBody } from '../../src/contracts/api/client.ts';
 import type { SettingName } from '../../src/contracts/config/settings.ts';
+import type { RequestBody } from '../../src/shared/api/client.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';

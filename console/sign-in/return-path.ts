@@ -1,4 +1,4 @@
-import { isConsolePath } from '../../src/contracts/deployment/console.ts';
+import { isConsolePath } from '../../src/shared/deployment/console.ts';
 
 const storageKey = 'mendgate.sign-in';
 /** Long enough for a first sign-in that sets a password and a second factor. */

@@ -1,13 +1,9 @@
 import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
 import type { TemporaryChangeCommand } from '../../src/contracts/api/temporary-changes.ts';
-import { formatResource } from '../../src/contracts/common/resource.ts';
-import {
-  describeEnd,
-  describeFields,
-  describeReason,
-  type TemporaryChange,
-} from '../../src/contracts/remediation/temporary-change.ts';
+import type { TemporaryChange } from '../../src/contracts/remediation/temporary-change.ts';
+import { formatResource } from '../../src/views/common/resource.ts';
+import { describeEnd, describeFields, describeReason } from '../../src/views/remediation/temporary-change.ts';
 import { api } from '../api/client.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import type { TableHeading } from '../components/data-table.tsx';

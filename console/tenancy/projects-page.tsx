@@ -1,8 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useId, useState } from 'react';
-import type { HttpResult } from '../../src/contracts/api/client.ts';
-import { formatScope, type Project, parseScopes } from '../../src/contracts/tenancy/project.ts';
+import { type Project, parseScopes } from '../../src/contracts/tenancy/project.ts';
 import type { Tenant } from '../../src/contracts/tenancy/tenant.ts';
+import type { HttpResult } from '../../src/shared/api/client.ts';
+import { formatScope } from '../../src/views/tenancy/project.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useProjects, useTenants } from '../api/tenancy.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';

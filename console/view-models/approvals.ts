@@ -1,11 +1,13 @@
-import { type ApprovalDetails, toApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import type { PlanContext } from '../../src/contracts/decision/section.ts';
-import { isAsking, isStale } from '../../src/contracts/decision/steps.ts';
-import { describeHeader, type Header, listWhyLines } from '../../src/contracts/incidents/header.ts';
+import type { Header } from '../../src/contracts/incidents/header.ts';
 import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
+import { toApprovalDetails } from '../../src/views/api/approvals.ts';
+import type { PlanContext } from '../../src/views/decision/section.ts';
+import { isAsking, isStale } from '../../src/views/decision/steps.ts';
+import { describeHeader, listWhyLines } from '../../src/views/incidents/header.ts';
 
 /** The result for one plan in a bulk decision. */
 export type BulkDecisionResult = { title: string; status: string } | { title: string; error: string };

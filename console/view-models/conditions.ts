@@ -1,7 +1,7 @@
 // Converts between the rows of the condition form and CEL.
 import { Severity } from '../../src/contracts/alerts/alert.ts';
-import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
 import { Risk } from '../../src/contracts/remediation/plan.ts';
+import { recommendedActions } from '../../src/views/diagnosis/recommended-actions.ts';
 
 /** One row of the form. `field` is a label, and `value` can be a comma-separated list. */
 export interface Clause {

@@ -3,13 +3,13 @@ import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { FieldDiff } from '../../src/contracts/changes/change.ts';
 import { revertActionIds } from '../../src/contracts/changes/revert.ts';
 import type { SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
-import { getStatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
-import { safetyLevelLabels } from '../../src/contracts/remediation/safety.ts';
+import { recommendedActions } from '../../src/views/diagnosis/recommended-actions.ts';
+import { getStatusName } from '../../src/views/incidents/lifecycle.ts';
+import { safetyLevelLabels } from '../../src/views/remediation/safety.ts';
 import { listPendingApprovals } from './approvals.ts';
 
 /** One way to fix an incident. All of its text is untrusted. */

@@ -1,11 +1,11 @@
 import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
-import { formatLocation } from '../../src/contracts/aws/resources.ts';
-import { getSearchText, isRequestedRun, matchesStatus } from '../../src/contracts/incidents/filter.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { hasEnded, type IncidentStatus, StatusName } from '../../src/contracts/incidents/lifecycle.ts';
-import { formatIncidentTitle } from '../../src/contracts/incidents/overview.ts';
-import { getUrgencyKey, rankSeverity } from '../../src/contracts/incidents/urgency.ts';
-import { opinionLabel } from '../../src/contracts/llm/opinion.ts';
+import { formatLocation } from '../../src/views/aws/resources.ts';
+import { getSearchText, isRequestedRun, matchesStatus } from '../../src/views/incidents/filter.ts';
+import { formatIncidentTitle } from '../../src/views/incidents/overview.ts';
+import { getUrgencyKey, rankSeverity } from '../../src/views/incidents/urgency.ts';
+import { opinionLabel } from '../../src/views/llm/opinion.ts';
 import { toDisplayLine } from './text.ts';
 
 /** The fields whose values are not known in advance, and that a filter matches exactly. */

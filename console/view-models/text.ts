@@ -1,4 +1,4 @@
-import { sanitizeLine, sanitizeText } from '../../src/contracts/common/text.ts';
+import { sanitizeLine, sanitizeText } from '../../src/text/text.ts';
 
 /** One line of a unified diff. */
 export interface DiffLine {

@@ -4,8 +4,8 @@ import { Rule, type RuleProps } from 'aws-cdk-lib/aws-events';
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { getOwnAlarmMarker } from '../../src/contracts/deployment/own-alarms.ts';
 import { getSelfTestSource } from '../../src/contracts/deployment/self-test.ts';
+import { getOwnAlarmMarker } from '../../src/shared/deployment/own-alarms.ts';
 
 /** From "Amazon EventBridge quotas": an event pattern has at most 2,048 characters. The rest of ours takes up to 250. */
 const maxNamesLength = 1_798;

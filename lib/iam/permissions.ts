@@ -7,10 +7,10 @@ import {
 } from '../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
-import { alarmStatusReads } from '../../src/contracts/aws/permissions.ts';
 import { type ClusterIdentity, redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
 import { readTokenSecretPrefix, repositorySecretPrefix } from '../../src/contracts/gitops/repository.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
+import { alarmStatusReads } from '../../src/shared/aws/permissions.ts';
 import { type FunctionId, functionSpecs, getFunctionPorts } from '../lambda/function-specs.ts';
 import type { Partition } from './partitions.ts';
 

@@ -18,11 +18,7 @@ import { Architecture, Code, Function as Lambda } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { BlockPublicAccess, Bucket, BucketEncryption, type IBucket, ObjectOwnership } from 'aws-cdk-lib/aws-s3';
 import { Construct } from 'constructs';
-import {
-  apiDocsPathPattern,
-  buildConsoleHeaders,
-  consolePathPatterns,
-} from '../../src/contracts/deployment/console.ts';
+import { apiDocsPathPattern, buildConsoleHeaders, consolePathPatterns } from '../../src/shared/deployment/console.ts';
 import { formatNagArn } from '../iam/policy-statements.ts';
 import { functionRuntime } from '../lambda/functions.ts';
 

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { quoteShellWord } from '../contracts/common/text.ts';
+import { quoteShellWord } from '../text/text.ts';
 
 /** Returns `$MENDGATE_DATA`, `$XDG_DATA_HOME/mendgate` or `~/.local/share/mendgate`, whichever is set first. */
 export const defaultDataDirectory = (): string =>

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { MendgateError } from '../contracts/common/errors.ts';
-import { sanitizeText } from '../contracts/common/text.ts';
+import { sanitizeText } from '../text/text.ts';
 import type { Session } from './session.ts';
 
 /** Whether a user can answer a prompt. */

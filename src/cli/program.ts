@@ -110,7 +110,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     }
     // Imported here because it loads zod, which `--help` does not need.
     const { errorCodes, toMendgateError } = await import('../contracts/common/errors.ts');
-    const { sanitizeText } = await import('../contracts/common/text.ts');
+    const { sanitizeText } = await import('../text/text.ts');
     const failure = toMendgateError(error);
     process.stderr.write(sanitizeText(`mendgate: ${failure.message}\n  ${failure.hint}\n`));
     if (failure.code === 'Internal' && error instanceof Error && process.env.MENDGATE_DEBUG !== undefined)

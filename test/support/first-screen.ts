@@ -1,6 +1,5 @@
 import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
-import { listProgressSections } from '../../src/contracts/incidents/overview.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
 import type { Symptoms } from '../../src/core/diagnosis/symptoms.ts';
@@ -9,6 +8,7 @@ import { buildOverview } from '../../src/core/incidents/overview/overview.ts';
 import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
 import { applyDiagnosis } from '../../src/core/steps/diagnose-incident.ts';
 import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
+import { listProgressSections } from '../../src/views/incidents/overview.ts';
 
 const { guardrails } = loadConfig(undefined);
 

@@ -1,5 +1,5 @@
-import type { PlanContext } from '../../src/contracts/decision/section.ts';
-import { describeDecision } from '../../src/contracts/decision/view.ts';
+import type { PlanContext } from '../../src/views/decision/section.ts';
+import { describeDecision } from '../../src/views/decision/view.ts';
 
 /** Lists what the view of a decision shows besides plain facts and remarks. */
 export const listNotices = (context: PlanContext) =>

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { openDemoCluster } from '../../src/adapters/demo/index.ts';
 import { systemClock } from '../../src/adapters/shared/system-clock.ts';
-import { isRecording } from '../../src/contracts/llm/recording.ts';
+import { isRecording } from '../../src/shared/llm/recording.ts';
 import { buildOutdated } from '../build.ts';
 import { type DemoDeployment, type DemoTarget, deployDemo } from './demo/deployment.ts';
 import { exposeUrl, handleRequests, listen } from './demo/listen.ts';

@@ -16,7 +16,7 @@ import pMap from 'p-map';
 import type { AwsEvent, AwsLogSource, AwsWorkload, StoppedTask } from '../../contracts/aws/evidence.ts';
 import { type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sortByLikeness } from '../../contracts/common/text.ts';
+import { sortByLikeness } from '../../text/text.ts';
 import { hasScalingAlarms } from './scaling.ts';
 import {
   type ClientConfig,

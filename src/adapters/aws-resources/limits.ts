@@ -3,9 +3,9 @@ import { type AwsMetric, referencedKinds } from '../../contracts/aws/evidence.ts
 import { httpApi } from '../../contracts/aws/resource-types/api-gateway.ts';
 import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
-import { getOwnAlarmMarker } from '../../contracts/deployment/own-alarms.ts';
 import type { AwsAccount } from '../../core/platform/ports/aws.ts';
+import { getOwnAlarmMarker } from '../../shared/deployment/own-alarms.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 
 /** What is not read, whatever the credentials allow. */
 export interface ReadLimits {

@@ -16,7 +16,7 @@ import {
 import type { RequestOf } from '../../contracts/aws/resource-types/action.ts';
 import type { databaseActions } from '../../contracts/aws/resource-types/rds.ts';
 import { type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { maskLiterals } from '../shared/sql-literals.ts';
 import { type Described, type Listing, readPages, type Session, toEvents } from './session.ts';
 

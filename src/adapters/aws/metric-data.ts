@@ -1,6 +1,6 @@
 import type { GetMetricDataInput, GetMetricDataOutput } from '@aws-sdk/client-cloudwatch';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
+import { normalizeLine } from '../../text/text.ts';
 
 /** `[epoch seconds, number]` pairs, oldest first. */
 export type Points = [number, number][];

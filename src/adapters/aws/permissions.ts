@@ -168,7 +168,7 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
   alerts: queuePermissions,
   workflows: workflowPermissions,
   clusters: [],
-  // Assumes a role, whose policy is built in contracts/aws/permissions.ts.
+  // Assumes a role, whose policy is built in shared/aws/permissions.ts.
   aws: [],
   evidence: [{ actions: ['secretsmanager:GetSecretValue'], resource: 'SourceCredentials' }],
   evidenceSetup: [{ actions: credentialWriteActions, resource: 'SourceCredentials' }],

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 
 /** Position of {@link limitResponseSize} in a client's middleware stack: it must see the body before the deserializer. */
 export const beforeParsing = { step: 'deserialize', priority: 'low' } as const;

@@ -1,11 +1,11 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { ChannelCredential, type ChannelType } from '../../contracts/channels/channel.ts';
 import type { SlackApp } from '../../contracts/channels/slack.ts';
-import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { ConnectionLookup } from '../../core/platform/ports/connectors.ts';
 import type { Channels } from '../../core/platform/ports/notifications.ts';
+import { CredentialMask } from '../../shared/common/credential-mask.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { DeliveryError, type Driver } from './driver.ts';
 
 /** The driver of each type of channel, loaded on first use. */

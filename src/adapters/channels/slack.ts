@@ -11,9 +11,10 @@ import {
 } from '@slack/web-api';
 import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
 import type { SlackRecipient, SlackReply } from '../../contracts/channels/slack.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween, toMillis } from '../../contracts/common/time.ts';
-import { formatWrittenTime, splitTimes, type WrittenTime } from '../../contracts/common/time-zone.ts';
+import { splitTimes, type WrittenTime } from '../../contracts/common/time-zone.ts';
+import { truncateText } from '../../text/text.ts';
+import { formatWrittenTime } from '../../views/common/time-zone.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
 import { fetchWithSizeLimit } from '../shared/http.ts';
 import {

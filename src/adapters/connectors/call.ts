@@ -1,6 +1,6 @@
-import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import type { Secret } from '../../contracts/connectors/credential.ts';
 import type { ConnectorOptions } from '../../contracts/connectors/request.ts';
+import { CredentialMask } from '../../shared/common/credential-mask.ts';
 import type { Resolver } from '../shared/outbound.ts';
 
 /** A request was stopped because it exceeded its time or output limit. */

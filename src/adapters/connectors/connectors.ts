@@ -1,15 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
-import {
-  allowsModelSql,
-  type ConnectionSpec,
-  type ConnectionTest,
-  formatAddress,
-  toConnectionInfo,
-} from '../../contracts/connectors/connection.ts';
+import { allowsModelSql, type ConnectionSpec, type ConnectionTest } from '../../contracts/connectors/connection.ts';
 import type { ConnectorRequest, ConnectorResponse, ConnectorResult } from '../../contracts/connectors/request.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
 import type { ConnectionLookup, Connectors } from '../../core/platform/ports/connectors.ts';
+import { normalizeLine } from '../../text/text.ts';
+import { formatAddress, toConnectionInfo } from '../../views/connectors/connection.ts';
 import { systemResolver } from '../shared/outbound.ts';
 import { Call, LimitError } from './call.ts';
 

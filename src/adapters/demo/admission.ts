@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Container, Deployment, KubeObject, Pod, Service } from '../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
 import { applyDeploymentDefaults, applyServiceDefaults, applyTemplateDefaults } from './defaults.ts';
 import * as schemas from './schemas.ts';
 

@@ -1,5 +1,5 @@
 import type { Container, Deployment, PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
-import { parseQuantity, unitQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, unitQuantity } from '../../shared/kubernetes/quantity.ts';
 
 const binarySuffixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
 
 /**
  * Strict schemas for Kubernetes 1.36 objects, with the API server's validation messages. Unknown fields are rejected.

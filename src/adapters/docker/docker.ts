@@ -7,9 +7,9 @@ import pRetry from 'p-retry';
 import * as z from 'zod';
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { parseJson } from '../../contracts/common/json.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { ContainerMetrics, ContainerState } from '../../contracts/probes/observations.ts';
 import type { ContainerReader, Docker } from '../../core/platform/ports/probes.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 
 type Call = <T>(send: (client: Dockerode, options: { abortSignal: AbortSignal }) => Promise<T>) => Promise<T>;
 

@@ -1,7 +1,7 @@
 import { type SESv2Client, SendEmailCommand } from '@aws-sdk/client-sesv2';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EmailSender } from '../../core/platform/ports/notifications.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 import { buildEmailHeaders, isEmailAddress } from '../shared/email.ts';
 

@@ -1,7 +1,7 @@
-import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, NoResponseError, PostponedError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceClient, EvidenceReader, SignalBudget } from '../../core/platform/ports/evidence-sources.ts';
+import { CredentialMask } from '../../shared/common/credential-mask.ts';
+import { truncateText } from '../../text/text.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
 import { createOutboundFetch } from '../shared/outbound-fetch.ts';
 import { type EvidenceConfig, getEvidenceSource } from './registry.ts';

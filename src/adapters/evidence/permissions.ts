@@ -1,5 +1,5 @@
-import { ArnPattern, type IamPolicy } from '../../contracts/aws/permissions.ts';
 import { allow } from '../../contracts/aws/resource-types/action.ts';
+import { ArnPattern, type IamPolicy } from '../../shared/aws/permissions.ts';
 import { evidenceSources } from './registry.ts';
 
 /** These support no resource-level permissions (AWS Service Authorization Reference). */

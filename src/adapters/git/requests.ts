@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import type { Commit } from '../../contracts/changes/commits.ts';
-import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { JsonMeter } from '../../contracts/common/json.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
+import { CredentialMask } from '../../shared/common/credential-mask.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
+import { truncateText } from '../../text/text.ts';
 import { download } from '../shared/download.ts';
 import { sendRequest } from '../shared/outbound.ts';
 

@@ -1,7 +1,7 @@
 import type { RbacRule } from '../../contracts/deployment/clusters.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { type Kind, kinds, rbacGroup } from '../../contracts/kubernetes/core.ts';
-import { customResources } from '../../contracts/kubernetes/custom-resources.ts';
+import { customResources } from '../../shared/kubernetes/custom-resources.ts';
 
 const readVerbs = ['get', 'list'] as const;
 

@@ -3,7 +3,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { performance } from 'node:perf_hooks';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 import type { RequestLimits } from './connection.ts';
 
 /** A request to the API server. */

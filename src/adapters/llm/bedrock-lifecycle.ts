@@ -1,5 +1,5 @@
 import { BedrockClient, GetFoundationModelCommand } from '@aws-sdk/client-bedrock';
-import { getFoundationModel } from '../../contracts/llm/bedrock-model.ts';
+import { getFoundationModel } from '../../shared/llm/bedrock-model.ts';
 
 const timeoutMilliseconds = 5000;
 

@@ -9,8 +9,8 @@ import {
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import * as z from 'zod';
 import type { Json } from '../../contracts/common/json.ts';
-import { parseInferenceProfile } from '../../contracts/llm/bedrock-model.ts';
 import type { ChatMessage, CompletionRequest, ToolSpec } from '../../core/platform/ports/llm.ts';
+import { parseInferenceProfile } from '../../shared/llm/bedrock-model.ts';
 import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
 import { isClaude, isOpenAiModel, selectThinking, type Thinking } from './models.ts';

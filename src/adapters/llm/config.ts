@@ -1,8 +1,8 @@
 import ipaddr from 'ipaddr.js';
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { parseModelList } from '../../contracts/llm/bedrock-model.ts';
 import type { LlmTier } from '../../contracts/llm/call.ts';
+import { parseModelList } from '../../shared/llm/bedrock-model.ts';
 
 /** The endpoint of the provider `openai`, unless another is configured. */
 export const openAiUrl = 'https://api.openai.com/v1';

@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { type LlmFailure, refusalHint } from '../../contracts/llm/call.ts';
+import type { LlmFailure } from '../../contracts/llm/call.ts';
 import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
+import { refusalHint } from '../../views/llm/call.ts';
 import type { LlmConfig } from './config.ts';
 import { RefusalError, ResponseTooLargeError } from './provider.ts';
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { transientReasons } from '../../contracts/llm/call.ts';
-import { isRecording } from '../../contracts/llm/recording.ts';
 import type { Secrets } from '../../core/platform/ports/configuration.ts';
 import type { Completion, CompletionRequest, FailedCompletion, Llm } from '../../core/platform/ports/llm.ts';
+import { isRecording } from '../../shared/llm/recording.ts';
 import { isSelfHosted, type LlmConfig } from './config.ts';
 import { disabledLlm } from './disabled.ts';
 import { toFailedAttempt } from './errors.ts';

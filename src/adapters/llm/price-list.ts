@@ -1,8 +1,8 @@
 // List prices and context windows come from the data that is bundled with genai-prices. Nothing is downloaded.
 import { calcPrice, type PriceOptions } from '@pydantic/genai-prices';
 import type { Instant } from '../../contracts/common/time.ts';
-import { parseInferenceProfile } from '../../contracts/llm/bedrock-model.ts';
 import type { ListedModel, PriceList } from '../../core/platform/ports/llm.ts';
+import { parseInferenceProfile } from '../../shared/llm/bedrock-model.ts';
 import { type LlmConfig, openAiUrl } from './config.ts';
 
 /**

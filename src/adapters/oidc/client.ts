@@ -2,8 +2,8 @@ import { createHmac } from 'node:crypto';
 import * as oidc from 'openid-client';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { SingleSignOn, SsoProfile } from '../../core/platform/ports/sign-on.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { fetchWithSizeLimit } from '../shared/http.ts';
 
 /** The registration of Mendgate at an OIDC provider. */

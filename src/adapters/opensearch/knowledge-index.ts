@@ -1,7 +1,7 @@
 import type { Client } from '@opensearch-project/opensearch';
 import * as z from 'zod';
-import { getQueryTerms, headingWeight } from '../../contracts/knowledge/text.ts';
 import type { Embedding, IndexedChunk, KnowledgeIndex, TermCounts } from '../../core/platform/ports/knowledge.ts';
+import { getQueryTerms, headingWeight } from '../../shared/knowledge/text.ts';
 import { paginateChunks, parseChunkCursor, validateVector } from '../shared/knowledge-index.ts';
 import {
   createOpenSearchClient,

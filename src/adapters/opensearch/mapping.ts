@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { Chunk, type DocumentMetadata, getAudience, sharedAudience } from '../../contracts/knowledge/document.ts';
 import type { IndexFilter } from '../../contracts/knowledge/search.ts';
-import { getHeading, splitWords } from '../../contracts/knowledge/text.ts';
 import type { IndexedChunk } from '../../core/platform/ports/knowledge.ts';
+import { getHeading, splitWords } from '../../shared/knowledge/text.ts';
 
 const digest = (text: string): string => hash('sha256', text).slice(0, 32);
 

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isContainedPath, type RenderCommand, RenderProgram } from '../../contracts/gitops/rendering.ts';
-import { formatHelmParameter } from '../../contracts/remediation/helm.ts';
 import type { RenderJob } from '../../core/platform/ports/git.ts';
+import { formatHelmParameter } from '../../views/remediation/helm.ts';
 
 const run = promisify(execFile);
 

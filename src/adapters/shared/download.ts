@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { Download } from '../../core/platform/ports/git.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 import { sendRequest } from './outbound.ts';
 
 const maxRedirects = 4;

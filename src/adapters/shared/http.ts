@@ -1,5 +1,5 @@
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 
 /** The result of {@link fetchText}. */
 export interface TextResponse {

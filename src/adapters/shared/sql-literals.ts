@@ -1,7 +1,7 @@
 // SQL parsers refuse the truncated statements that servers report, so this file has its own tokenizer.
 
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { DatabaseIdentity } from '../../contracts/diagnosis/databases.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 
 const word = String.raw`[A-Za-z_\x80-\uffff][\w\x80-\uffff]*`;
 const quoted = (mark: string) => `${mark}(?:[^${mark}]|${mark}${mark})*${mark}?`;

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeFile, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
+import { citeFile, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { byCodePoint, createMemoryFile, maxFiles, maxTotalBytes, type SnapshotFile } from './files.ts';
 import { findKindByFileName } from './kinds.ts';
 import { isContainerLog, maxLogBytes } from './logs.ts';

@@ -3,9 +3,9 @@ import { open, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeFile, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
+import { citeFile, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 
 /** A regular file in a snapshot directory or archive. */
 export interface SnapshotFile {

@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 import { decodeText, describeReadError, type SnapshotFile } from './files.ts';
 
 /** The position of a container's log in a file. `to` is exclusive. */

@@ -1,7 +1,7 @@
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { isRecord } from '../../contracts/common/json.ts';
 import { getApiVersion, type Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
-import { isCustomResourceType, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
+import { isCustomResourceType, summarizeCustomResource } from '../../shared/kubernetes/custom-resources.ts';
 import { convertToCurrentVersion } from './api-versions.ts';
 import { parseDocuments } from './documents.ts';
 import { decodeText } from './files.ts';

@@ -3,9 +3,7 @@ import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
-import { citeFile, citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
-import { fromApiObject, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import {
   formatObjectRef,
   Kind,
@@ -15,9 +13,12 @@ import {
   type OtherKind,
   Pod,
 } from '../../contracts/kubernetes/core.ts';
-import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
+import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.ts';
+import { parseGapReason } from '../../views/diagnosis/gaps.ts';
+import { citeFile, citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
+import { fromApiObject } from '../../views/kubernetes/any-kind.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
 import { hasObjects } from './documents.ts';

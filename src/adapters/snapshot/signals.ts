@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { isRecord } from '../../contracts/common/json.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { isInNamespace, type SignalItem, SignalType, signalSchemas } from '../../contracts/diagnosis/signals.ts';
-import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { SignalQuery, SignalSource } from '../../core/platform/ports/evidence-sources.ts';
+import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
 import type { SnapshotFile } from './files.ts';
 
 /** The valid rows of a signal file and the errors in the others. */

@@ -7,9 +7,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
-import { nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import {
   formatObjectRef,
   getApiVersion,
@@ -20,9 +19,11 @@ import {
   type ObjectRef,
   Pod,
 } from '../../contracts/kubernetes/core.ts';
-import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceRedactor } from '../../core/platform/ports/evidence-sources.ts';
+import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.ts';
+import { citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
+import { nameKindOf } from '../../views/kubernetes/any-kind.ts';
 import { getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';
 import { signalFiles } from './signals.ts';

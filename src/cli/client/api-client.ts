@@ -1,7 +1,7 @@
-import { type Client, createClient, type HttpRequest, type HttpResult } from '../../contracts/api/client.ts';
 import { Bytes } from '../../contracts/api/common.ts';
 import { type ErrorCode, errorCodes, MendgateError, Problem } from '../../contracts/common/errors.ts';
 import { requireRunningServer } from '../../runtime/local/server-discovery.ts';
+import { type Client, createClient, type HttpRequest, type HttpResult } from '../../shared/api/client.ts';
 import { buildCommandPrefix } from '../command-prefix.ts';
 
 /** Authenticated HTTP client for the Mendgate API. Failed requests throw `MendgateError`. */

@@ -1,5 +1,5 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { connectEventStream, type EventStreamListener } from '../../contracts/incidents/event-stream-client.ts';
+import { connectEventStream, type EventStreamListener } from '../../shared/incidents/event-stream-client.ts';
 import type { ApiClient } from './api-client.ts';
 
 /** Subscribes to the server's events. The stream stays closed if the server has none, or denies access. */

@@ -1,5 +1,5 @@
-import type { Client } from '../../contracts/api/client.ts';
-import { describeStep } from '../../contracts/llm/investigation.ts';
+import type { Client } from '../../shared/api/client.ts';
+import { describeStep } from '../../views/llm/investigation.ts';
 import { printStderr } from '../output/terminal.ts';
 
 /** Returns a function that prints the agent's new steps to stderr, of one conversation or of all. Call it while waiting. */

@@ -1,10 +1,11 @@
 import type { Change } from '../../contracts/changes/change.ts';
-import { type HistoryGap, summarizeGaps } from '../../contracts/changes/history.ts';
+import type { HistoryGap } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { removeCopies } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { MaskingSettings } from '../../contracts/config/settings.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
+import { summarizeGaps } from '../../views/changes/history.ts';
 import type { Session } from '../session.ts';
 
 /** The period that a diagnosis looks at, which is also the server's default. */

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import pRetry from 'p-retry';
-import { createClient } from '../../contracts/api/client.ts';
 import { errorCodes, toMendgateError } from '../../contracts/common/errors.ts';
 import type { KnowledgeClient } from '../../runtime/local/knowledge-client.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
+import { createClient } from '../../shared/api/client.ts';
 import { printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 import type { ApiClient } from './api-client.ts';

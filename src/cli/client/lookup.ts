@@ -1,7 +1,7 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../contracts/api/client.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../shared/api/client.ts';
 import type { ApiClient } from './api-client.ts';
 
 /** Fetches an incident by ID or prefix. Only needed where the full ID is, because any path parameter accepts a prefix. */

@@ -2,13 +2,13 @@ import { Option } from 'commander';
 import * as z from 'zod';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { formatCount } from '../../contracts/common/text.ts';
 import {
   parseAlertPayload,
   postToWebhook,
   readWebhookSecret,
   type WebhookTarget,
 } from '../../runtime/local/webhook-client.ts';
+import { formatCount } from '../../text/text.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, readInputBytes, readInputText } from '../options.ts';
 import { printLine } from '../output/terminal.ts';

@@ -1,11 +1,11 @@
 import { Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
-import { planLabels } from '../../contracts/incidents/lifecycle.ts';
 import { readVariables } from '../../runtime/local/probes/offline.ts';
 import { readApprovedManifest, type SavedReport } from '../../runtime/local/probes/reports.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { ServerHandle } from '../../runtime/local/start.ts';
+import { planLabels } from '../../views/incidents/lifecycle.ts';
 import { applyActions, isFixed } from '../client/service-fixes.ts';
 import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';

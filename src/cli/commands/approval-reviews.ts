@@ -4,9 +4,9 @@ import { type ApprovalDetails, listUnconfirmed } from '../../contracts/api/appro
 import { type IncidentDetails, listWaitingPlans } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
 import { askYesOrNo } from '../confirm.ts';

@@ -7,15 +7,15 @@ import {
   listUnconfirmed,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatCount, sanitizeLine } from '../../contracts/common/text.ts';
-import { formatPlanLocation } from '../../contracts/decision/change.ts';
-import { getUserTask, userStepHeadings } from '../../contracts/decision/request.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
-import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
-import { summarizeSafety } from '../../contracts/remediation/safety.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
-import { formatSchedule } from '../../contracts/remediation/timing.ts';
+import { formatCount, sanitizeLine } from '../../text/text.ts';
+import { formatPlanLocation } from '../../views/decision/change.ts';
+import { getUserTask, userStepHeadings } from '../../views/decision/request.ts';
+import { shortenIncidentId } from '../../views/incidents/overview.ts';
+import { summarizeSafety } from '../../views/remediation/safety.ts';
+import { formatSchedule } from '../../views/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findApprovalRequest, isRequestNamed, type ListOptions } from '../client/lookup.ts';
 import { askToConfirm } from '../confirm.ts';

@@ -2,7 +2,6 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import {
   type AuditLogCopy,
@@ -12,6 +11,7 @@ import {
   readPublicKey,
   verifyLogs,
 } from '../../runtime/local/audit.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { createLogReader, fetchLogPage } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
-import { AwsActionResources, buildExecutorPolicy, defaultLogGroups } from '../../contracts/aws/permissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { AwsActionResources, buildExecutorPolicy, defaultLogGroups } from '../../shared/aws/permissions.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';
 

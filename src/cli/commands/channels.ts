@@ -1,8 +1,8 @@
 import { Option } from 'commander';
 import { Severity } from '../../contracts/alerts/alert.ts';
-import type { RequestBody } from '../../contracts/api/client.ts';
 import { ChannelEvent, ChannelType } from '../../contracts/channels/channel.ts';
-import { buildSlackManifest } from '../../contracts/channels/slack.ts';
+import type { RequestBody } from '../../shared/api/client.ts';
+import { buildSlackManifest } from '../../views/channels/slack.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';
 import { printLine } from '../output/terminal.ts';

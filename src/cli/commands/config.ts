@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import { Policy } from '../../contracts/remediation/policy.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';

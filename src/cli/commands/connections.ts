@@ -1,8 +1,8 @@
 import { Option } from 'commander';
-import type { RequestBody } from '../../contracts/api/client.ts';
-import { formatAccess } from '../../contracts/connectors/connection.ts';
 import { CredentialStore, CredentialType } from '../../contracts/connectors/credential.ts';
 import { ConnectionType } from '../../contracts/connectors/request.ts';
+import type { RequestBody } from '../../shared/api/client.ts';
+import { formatAccess } from '../../views/connectors/connection.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, readInputText } from '../options.ts';
 import { printLine } from '../output/terminal.ts';

@@ -1,4 +1,5 @@
-import { DemoScenario, demoDescriptions } from '../../contracts/api/demo.ts';
+import { DemoScenario } from '../../contracts/api/demo.ts';
+import { demoDescriptions } from '../../views/api/demo.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine } from '../output/terminal.ts';
 

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { DeploymentReport } from '../../contracts/api/changes.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine } from '../output/terminal.ts';
 

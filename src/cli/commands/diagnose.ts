@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { describeSteps } from '../../contracts/decision/steps.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 import { type EvidenceOptions, readEvidenceOptions } from '../../runtime/local/cluster-file.ts';
 import {
@@ -12,6 +11,7 @@ import {
   takeSnapshot,
   withOwnPatterns,
 } from '../../runtime/local/offline-diagnosis.ts';
+import { describeSteps } from '../../views/decision/steps.ts';
 import { readOwnPatterns, readRecentChanges } from '../client/history.ts';
 import { defineCommand } from '../define-command.ts';
 import { defaultKubeconfig, evidenceOptions, readInputBytes } from '../options.ts';

@@ -1,6 +1,5 @@
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { describeTestCall } from '../../contracts/llm/call.ts';
 import { checkLlm, listRemarks } from '../../runtime/local/llm-check.ts';
 import { parseManifestFile } from '../../runtime/local/probes/offline.ts';
 import {
@@ -12,6 +11,7 @@ import {
 } from '../../runtime/local/self-check.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { StartOptions } from '../../runtime/local/start.ts';
+import { describeTestCall } from '../../views/llm/call.ts';
 import { defineCommand } from '../define-command.ts';
 import { checkAlerts } from '../doctor/alerts.ts';
 import { printChecklist, summarizeMissing } from '../doctor/checklist.ts';

@@ -1,8 +1,8 @@
 import { Option } from 'commander';
 import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecycle.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';

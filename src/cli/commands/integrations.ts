@@ -1,8 +1,10 @@
-import { type ChannelStatus, formatDestination, formatRouting } from '../../contracts/channels/channel.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { allowsModelSql, formatAccess, formatAddress, modelSqlAccess } from '../../contracts/connectors/connection.ts';
-import { formatSourceOptions, formatSourceScope } from '../../contracts/diagnosis/evidence-sources.ts';
-import { describeUses } from '../../contracts/gitops/repository.ts';
+import type { ChannelStatus } from '../../contracts/channels/channel.ts';
+import { allowsModelSql, modelSqlAccess } from '../../contracts/connectors/connection.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatDestination, formatRouting } from '../../views/channels/channel.ts';
+import { formatAccess, formatAddress } from '../../views/connectors/connection.ts';
+import { formatSourceOptions, formatSourceScope } from '../../views/diagnosis/evidence-sources.ts';
+import { describeUses } from '../../views/gitops/repository.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';

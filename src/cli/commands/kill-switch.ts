@@ -1,5 +1,5 @@
-import { pendingSwitchNotes } from '../../contracts/api/settings.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { pendingSwitchNotes } from '../../views/api/settings.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorize, printLine } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';

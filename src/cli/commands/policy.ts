@@ -1,11 +1,12 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { type PolicyOutcome, type SimulationRequest, verdictLabels } from '../../contracts/api/policy.ts';
-import { describeReplay, runReplay } from '../../contracts/api/policy-replay.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { PolicyOutcome, SimulationRequest } from '../../contracts/api/policy.ts';
 import { AutonomySettings } from '../../contracts/learning/settings.ts';
-import { formatScope } from '../../contracts/learning/strategy.ts';
 import { isBuiltInBand, Policy } from '../../contracts/remediation/policy.ts';
 import { checkPolicy, parseSetting } from '../../runtime/local/catalog.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { verdictLabels } from '../../views/api/policy.ts';
+import { describeReplay, runReplay } from '../../views/api/policy-replay.ts';
+import { formatScope } from '../../views/learning/strategy.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
 import { colorize, createProgressBar, printLine, printTable } from '../output/terminal.ts';

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatSummary } from '../../contracts/probes/report.ts';
 import {
   generateClusterManifest,
   generateComposeManifest,
@@ -15,6 +14,7 @@ import {
   type ManifestSource,
   type SavedReport,
 } from '../../runtime/local/probes/reports.ts';
+import { formatSummary } from '../../views/probes/report.ts';
 import { defineCommand } from '../define-command.ts';
 import { defaultKubeconfig, readInputText } from '../options.ts';
 import { printReport } from '../output/probes.ts';

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
 import { locateDocs } from '../../runtime/local/docs.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { waitForSubmission } from '../client/submissions.ts';
 import { defineCommand } from '../define-command.ts';

@@ -1,7 +1,8 @@
 import { Option } from 'commander';
-import type { RequestBody } from '../../contracts/api/client.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { describeUses, GitProvider, inferProvider, parseMapping } from '../../contracts/gitops/repository.ts';
+import { GitProvider, inferProvider, parseMapping } from '../../contracts/gitops/repository.ts';
+import type { RequestBody } from '../../shared/api/client.ts';
+import { describeUses } from '../../views/gitops/repository.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, readInputText } from '../options.ts';
 import { printLine } from '../output/terminal.ts';

@@ -3,19 +3,11 @@ import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { RunbookDetails, SavedRunbook } from '../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatCitation } from '../../contracts/knowledge/citation.ts';
-import {
-  describeRunbookStep,
-  formatRunbookProblem,
-  listRunbookSteps,
-  maxRunbookLength,
-} from '../../contracts/runbooks/definition.ts';
-import {
-  describeRunbookAudience,
-  describeRunbookOrigin,
-  describeRunbookStatus,
-  type Runbook,
-} from '../../contracts/runbooks/runbook.ts';
+import { listRunbookSteps, maxRunbookLength } from '../../contracts/runbooks/definition.ts';
+import type { Runbook } from '../../contracts/runbooks/runbook.ts';
+import { formatCitation } from '../../views/knowledge/citation.ts';
+import { describeRunbookStep, formatRunbookProblem } from '../../views/runbooks/definition.ts';
+import { describeRunbookAudience, describeRunbookOrigin, describeRunbookStatus } from '../../views/runbooks/runbook.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorizeDiff, printLine, printTable } from '../output/terminal.ts';

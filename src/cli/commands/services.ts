@@ -1,9 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { InvalidArgumentError, Option } from 'commander';
-import { explainMissingReport, formatSchedule } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatSummary, type ProbeReport } from '../../contracts/probes/report.ts';
+import type { ProbeReport } from '../../contracts/probes/report.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
+import { explainMissingReport, formatSchedule } from '../../views/api/services.ts';
+import { formatSummary } from '../../views/probes/report.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';

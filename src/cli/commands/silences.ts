@@ -1,7 +1,8 @@
 import { Option } from 'commander';
-import { formatSelection, parseMatcher } from '../../contracts/alerts/suppression.ts';
+import { parseMatcher } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatWeekly, parseWeekly } from '../../contracts/common/time.ts';
+import { formatSelection } from '../../views/alerts/suppression.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
-import { quoteShellWord } from '../../contracts/common/text.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import type { AwsOptions } from '../../runtime/local/aws.ts';
 import {
@@ -25,6 +24,7 @@ import {
   startServer,
 } from '../../runtime/local/start.ts';
 import { type LogOptions, logLevels, openServerLog, type ServerLog } from '../../runtime/local/telemetry/logs.ts';
+import { quoteShellWord } from '../../text/text.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';

@@ -1,15 +1,11 @@
 import { Option } from 'commander';
 import type { TemporaryChangeCommand } from '../../contracts/api/temporary-changes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import {
-  describeEnd,
-  describeFields,
-  describeReason,
-  type TemporaryChange,
-} from '../../contracts/remediation/temporary-change.ts';
+import type { TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { shortenIncidentId } from '../../views/incidents/overview.ts';
+import { describeEnd, describeFields, describeReason } from '../../views/remediation/temporary-change.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, type ListOptions } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';

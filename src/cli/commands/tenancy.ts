@@ -1,6 +1,7 @@
 import { Option } from 'commander';
 import type { SignInLink } from '../../contracts/api/users.ts';
-import { formatScope, parseScopes } from '../../contracts/tenancy/project.ts';
+import { parseScopes } from '../../contracts/tenancy/project.ts';
+import { formatScope } from '../../views/tenancy/project.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 

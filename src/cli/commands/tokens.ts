@@ -1,8 +1,9 @@
 import { Option } from 'commander';
-import { scopeDescriptions, TokenScope } from '../../contracts/auth/scopes.ts';
-import { signInNote } from '../../contracts/auth/user.ts';
+import { TokenScope } from '../../contracts/auth/scopes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { scopeDescriptions } from '../../views/auth/scopes.ts';
+import { signInNote } from '../../views/auth/user.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';
 import { printUsedColumns } from '../output/features.ts';

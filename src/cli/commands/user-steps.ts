@@ -1,11 +1,12 @@
 import { Option } from 'commander';
 import type { ApprovalDetails, ReportRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { needsExitStatus, type StepView } from '../../contracts/decision/steps.ts';
-import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
+import type { StepView } from '../../contracts/decision/steps.ts';
 import { findFailedStep, type StepReport } from '../../contracts/user-steps/report.ts';
-import { listStepReports } from '../../contracts/user-steps/status-line.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { needsExitStatus } from '../../views/decision/steps.ts';
+import { shortenIncidentId } from '../../views/incidents/overview.ts';
+import { listStepReports } from '../../views/user-steps/status-line.ts';
 import { findApprovalRequest, isRequestNamed } from '../client/lookup.ts';
 import { askToConfirm, askYesOrNo, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { CreateUserRequest, SignInLink, UpdateUserRequest } from '../../contracts/api/users.ts';
 import { Role } from '../../contracts/auth/user.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { requireLocalAuth } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';

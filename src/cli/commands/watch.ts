@@ -1,7 +1,7 @@
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
-import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
+import { shortenIncidentId } from '../../views/incidents/overview.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createLogReader, fetchLogPage, type LogReader } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Option } from 'commander';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
-import { mappingNames, namedMappings } from '../../contracts/alerts/mappings.ts';
 import { alertSources } from '../../contracts/alerts/sources.ts';
 import type { TestAlertCheck } from '../../contracts/api/setup.ts';
 import type {
@@ -12,8 +11,9 @@ import type {
   WebhookView,
 } from '../../contracts/api/webhooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { runTestAlert } from '../../contracts/setup/test-alert.ts';
 import { getWebhookEndpoint, readWebhookSecret } from '../../runtime/local/webhook-client.ts';
+import { mappingNames, namedMappings } from '../../shared/alerts/mappings.ts';
+import { runTestAlert } from '../../views/setup/test-alert.ts';
 import { defineCommand } from '../define-command.ts';
 import { printCheck } from '../doctor/report.ts';
 import { collectValues, readInputText } from '../options.ts';

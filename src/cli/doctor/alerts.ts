@@ -1,5 +1,5 @@
 import type { AlertCoverage } from '../../contracts/alerts/coverage.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { type CheckResult, skipCheck } from './report.ts';
 

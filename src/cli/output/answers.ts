@@ -2,11 +2,11 @@
 
 import { type ApprovalDetails, listUnconfirmed } from '../../contracts/api/approvals.ts';
 import { hasRawParams } from '../../contracts/changes/revert.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { formatUtcMinute } from '../../contracts/common/time.ts';
-import { type Answer, listAnswers } from '../../contracts/decision/answers.ts';
-import { isAsking } from '../../contracts/decision/steps.ts';
-import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { type Answer, listAnswers } from '../../views/decision/answers.ts';
+import { isAsking } from '../../views/decision/steps.ts';
+import { shortenIncidentId } from '../../views/incidents/overview.ts';
 import { toCommandBlocks } from './header.ts';
 import { type Block, emptyLine, type FormatOptions, toBlocks, withoutWrapping } from './screen.ts';
 

@@ -1,13 +1,8 @@
-import { formatCommitRange } from '../../contracts/changes/commits.ts';
-import {
-  type ChangeReport,
-  type ChangeView,
-  formatChangeTime,
-  listChangeFacts,
-  type ShownField,
-} from '../../contracts/changes/report.ts';
-import { noChangesMessage } from '../../contracts/changes/sentence.ts';
-import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import type { ChangeReport, ChangeView, ShownField } from '../../contracts/changes/report.ts';
+import { sanitizeLine, sanitizeText } from '../../text/text.ts';
+import { formatCommitRange } from '../../views/changes/commits.ts';
+import { formatChangeTime, listChangeFacts } from '../../views/changes/report.ts';
+import { noChangesMessage } from '../../views/changes/sentence.ts';
 import { formatTarget } from './finding.ts';
 import { colorize, getTerminalWidth, wrap } from './terminal.ts';
 

@@ -1,9 +1,9 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
-import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
 import type { OfflineDiagnosis, OfflineResult } from '../../runtime/local/offline-diagnosis.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { isUnexplained } from '../../views/diagnosis/gaps.ts';
+import { formatWithResource } from '../../views/diagnosis/observation.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatTarget } from './finding.ts';
 import { formatInvestigation } from './investigation.ts';

@@ -1,7 +1,7 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
-import { refersTo } from '../../contracts/diagnosis/provenance.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
+import { refersTo } from '../../views/diagnosis/provenance.ts';
 import { formatEvidence, formatTarget } from './finding.ts';
 import { type FormatOptions, formatSection, verbatim } from './screen.ts';
 import { colorize, wrap } from './terminal.ts';

@@ -1,20 +1,16 @@
-import { listDiffLines } from '../../contracts/changes/report.ts';
-import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import {
-  describeEstimate,
-  describeMergedRules,
-  type Finding,
-  type SuggestedAction,
-} from '../../contracts/diagnosis/diagnosis.ts';
+import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { describeGap } from '../../contracts/diagnosis/gaps.ts';
-import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
-import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
-import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
+import { sanitizeLine, truncateMiddle } from '../../text/text.ts';
+import { listDiffLines } from '../../views/changes/report.ts';
+import { describeEstimate, describeMergedRules } from '../../views/diagnosis/diagnosis.ts';
+import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
+import { describeGap } from '../../views/diagnosis/gaps.ts';
+import { isOfKind, refersTo } from '../../views/diagnosis/provenance.ts';
+import { type RecommendedActionId, recommendedActions } from '../../views/diagnosis/recommended-actions.ts';
+import { opinionLabel } from '../../views/llm/opinion.ts';
+import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import { type Block, type FormatOptions, toBlocks, verbatim, withoutWrapping } from './screen.ts';
 import { humanizeTimes } from './time.ts';
 

@@ -1,8 +1,9 @@
 // The start of every screen about a problem: its title, Now and Why, and what follows them if no plan is shown.
 
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { formatNow, type Header, hasNow, listWhyLines } from '../../contracts/incidents/header.ts';
-import { listProgressSections } from '../../contracts/incidents/overview.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
+import { listProgressSections } from '../../views/incidents/overview.ts';
 import { type Block, type FormatOptions, formatSection, toBlocks, verbatim, withoutWrapping } from './screen.ts';
 import { colorize, wrap } from './terminal.ts';
 import { localize } from './time.ts';

@@ -1,25 +1,25 @@
-import { explainGuess } from '../../contracts/alerts/mappings.ts';
-import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { formatCommitRange } from '../../contracts/changes/commits.ts';
-import { summarizeChanges } from '../../contracts/changes/sentence.ts';
-import { formatUtcMinute } from '../../contracts/common/time.ts';
-import { isAsking } from '../../contracts/decision/steps.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
-import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
-import { describeHeader, describeWhy, formatContext } from '../../contracts/incidents/header.ts';
-import { getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
+import { getRollbackId } from '../../contracts/remediation/verification.ts';
+import { explainGuess } from '../../shared/alerts/mappings.ts';
+import { toApprovalDetails } from '../../views/api/approvals.ts';
+import { formatCommitRange } from '../../views/changes/commits.ts';
+import { summarizeChanges } from '../../views/changes/sentence.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { isAsking } from '../../views/decision/steps.ts';
+import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
+import { formatWithResource } from '../../views/diagnosis/observation.ts';
+import { describeHeader, describeWhy, formatContext } from '../../views/incidents/header.ts';
+import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import {
   formatFindingTitle,
   formatStatus,
   listExternalLinks,
   shortenIncidentId,
   withCommandPrefix,
-} from '../../contracts/incidents/overview.ts';
-import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
-import { opinionLabel } from '../../contracts/llm/opinion.ts';
-import { getRollbackId } from '../../contracts/remediation/verification.ts';
+} from '../../views/incidents/overview.ts';
+import { describeScanUsage } from '../../views/incidents/scan-usage.ts';
+import { opinionLabel } from '../../views/llm/opinion.ts';
 import { listAnswerBlocks } from './answers.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';

@@ -1,6 +1,6 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { opinionLabel } from '../../contracts/llm/opinion.ts';
 import type { OfflineInvestigation } from '../../runtime/local/offline-investigation.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { opinionLabel } from '../../views/llm/opinion.ts';
 import { type FormatOptions, formatSection } from './screen.ts';
 import { colorize } from './terminal.ts';
 

@@ -1,6 +1,7 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { formatClock, getHostTimeZone } from '../../contracts/common/time-zone.ts';
+import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatClock } from '../../views/common/time-zone.ts';
 import { colorize } from './terminal.ts';
 import { localize } from './time.ts';
 

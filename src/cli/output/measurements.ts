@@ -1,7 +1,7 @@
-import { verdictLabels } from '../../contracts/incidents/lifecycle.ts';
-import { listMeasurementRows, maxSummaryRows } from '../../contracts/remediation/measurement-rows.ts';
 import type { Assessment, RecoveryEvidence, VerificationView } from '../../contracts/remediation/verification.ts';
 import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
+import { verdictLabels } from '../../views/incidents/lifecycle.ts';
+import { listMeasurementRows, maxSummaryRows } from '../../views/remediation/measurement-rows.ts';
 import { type Block, type FormatOptions, joinBlocks, toBlocks } from './screen.ts';
 
 /**

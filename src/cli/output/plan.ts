@@ -1,21 +1,16 @@
 // The Fix of a screen: the view of a decision as blocks.
 
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
-import { formatPlanLocation } from '../../contracts/decision/change.ts';
-import {
-  type Change,
-  type Entry,
-  formatEntry,
-  formatLabel,
-  type PlanContext,
-} from '../../contracts/decision/section.ts';
-import { describeDecision } from '../../contracts/decision/view.ts';
-import { describeWhy, explainPlan, formatContext } from '../../contracts/incidents/header.ts';
-import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
-import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { compareOperations, type OperationRecord } from '../../contracts/remediation/remediation.ts';
-import { type SafetyLevel, safetyLevelLabels } from '../../contracts/remediation/safety.ts';
+import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
+import { sanitizeLine, sanitizeText } from '../../text/text.ts';
+import { formatPlanLocation } from '../../views/decision/change.ts';
+import { type Change, type Entry, formatEntry, formatLabel, type PlanContext } from '../../views/decision/section.ts';
+import { describeDecision } from '../../views/decision/view.ts';
+import { describeWhy, explainPlan, formatContext } from '../../views/incidents/header.ts';
+import { stepLabels } from '../../views/incidents/lifecycle.ts';
+import { formatCitation } from '../../views/knowledge/citation.ts';
+import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import { listAnswerBlocks } from './answers.ts';
 import { formatEvidence, formatTarget } from './finding.ts';
 import { listHeaderBlocks, listTitleBlocks } from './header.ts';

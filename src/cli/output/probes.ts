@@ -1,16 +1,13 @@
 import { join } from 'node:path';
-import { truncateText } from '../../contracts/common/text.ts';
 import {
-  formatFix,
-  formatProbeKind,
-  formatSummary,
   type Issue,
-  listIssueFacts,
   type ProbeReport,
   ProbeStatus,
   type ServiceFix,
   type ServiceResult,
 } from '../../contracts/probes/report.ts';
+import { truncateText } from '../../text/text.ts';
+import { formatFix, formatProbeKind, formatSummary, listIssueFacts } from '../../views/probes/report.ts';
 import { colorize, getTerminalWidth, printLine, printTable, wrap } from './terminal.ts';
 
 const statusColors = { failed: 'red', degraded: 'yellow', unknown: 'gray', healthy: 'green' } as const;

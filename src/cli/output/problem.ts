@@ -1,7 +1,7 @@
-import { toSentence } from '../../contracts/common/text.ts';
-import type { PlanContext } from '../../contracts/decision/section.ts';
-import { describeWhy } from '../../contracts/incidents/header.ts';
 import type { OfflineResult } from '../../runtime/local/offline-diagnosis.ts';
+import { toSentence } from '../../text/text.ts';
+import type { PlanContext } from '../../views/decision/section.ts';
+import { describeWhy } from '../../views/incidents/header.ts';
 import { listDetailBlocks, listExplanationBlocks, listFindingBlocks } from './finding.ts';
 import { formatConfidence, listHeaderBlocks, listProgressBlocks, listTitleBlocks, optionalSections } from './header.ts';
 import { listFixBlocks } from './plan.ts';

@@ -1,12 +1,13 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
-import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describeSuccesses } from '../../contracts/learning/format.ts';
-import { formatUserFix } from '../../contracts/learning/user-fix.ts';
-import { opinionLabel } from '../../contracts/llm/opinion.ts';
+import type { Citation } from '../../contracts/knowledge/citation.ts';
 import type { Question } from '../../contracts/llm/question.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
+import { sanitizeLine, truncateText } from '../../text/text.ts';
+import { formatCitation } from '../../views/knowledge/citation.ts';
+import { describeSuccesses } from '../../views/learning/format.ts';
+import { formatUserFix } from '../../views/learning/user-fix.ts';
+import { opinionLabel } from '../../views/llm/opinion.ts';
 import { formatSection, getFormatOptions } from './screen.ts';
 
 const section = (label: string, texts: readonly string[]): string[] =>

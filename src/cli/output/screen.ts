@@ -1,5 +1,5 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { colorize, getTerminalWidth, wrap } from './terminal.ts';
 import { localize } from './time.ts';
 

@@ -1,5 +1,6 @@
-import { sanitizeText } from '../../contracts/common/text.ts';
-import { formatStep, type StepView } from '../../contracts/decision/steps.ts';
+import type { StepView } from '../../contracts/decision/steps.ts';
+import { sanitizeText } from '../../text/text.ts';
+import { formatStep } from '../../views/decision/steps.ts';
 import { type Block, type FormatOptions, toBlocks } from './screen.ts';
 import { colorize } from './terminal.ts';
 

@@ -3,8 +3,8 @@ import { SingleBar } from 'cli-progress';
 import Table from 'cli-table3';
 import wrapAnsi from 'wrap-ansi';
 import type { Json } from '../../contracts/common/json.ts';
-import { controlCharacters } from '../../contracts/common/text.ts';
 import type { StatusLabel } from '../../contracts/incidents/lifecycle.ts';
+import { controlCharacters } from '../../text/text.ts';
 
 type Style = Parameters<typeof styleText>[0];
 

@@ -1,5 +1,7 @@
-import { formatRoughDuration, formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
-import { getHostTimeZone, localizeTimes } from '../../contracts/common/time-zone.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
+import { formatRoughDuration, formatUtcMinute } from '../../views/common/time.ts';
+import { localizeTimes } from '../../views/common/time-zone.ts';
 
 /** Rewrites the times in a sentence of Mendgate's for the terminal's time zone. Do not pass a quote, diff or command. */
 export const localize = (text: string, reference: Instant): string =>

@@ -6,7 +6,7 @@ interface SourceInfo {
   canSign?: true;
 }
 
-const sources = {
+export const sources = {
   alertmanager: { title: 'Prometheus Alertmanager', auth: { kind: 'bearer' } },
   // EventBridge API destinations send the API key in a configurable header.
   cloudwatch: { title: 'Amazon CloudWatch', auth: { kind: 'header', header: 'x-mendgate-key' } },
@@ -27,9 +27,3 @@ const sources = {
 
 /** The supported monitoring systems, by the name that they have in URLs and stored alerts. */
 export const alertSources: Readonly<Record<keyof typeof sources, SourceInfo>> = sources;
-
-/** Returns the product that sent an alert. Alerts from probes and cluster reads are Mendgate's own. */
-export const getSourceTitle = (source: string): string =>
-  source === 'generic'
-    ? 'the sender'
-    : (Object.entries(sources).find(([name]) => name === source)?.[1].title ?? 'Mendgate');

@@ -86,12 +86,6 @@ export const SuppressedAlert = z.strictObject({
 });
 export type SuppressedAlert = z.infer<typeof SuppressedAlert>;
 
-/** Formats a matcher as `name=value` pairs. */
-const formatMatcher = (matcher: AlertMatcher): string =>
-  Object.entries(matcher)
-    .map(([name, pattern]) => `${name}=${pattern}`)
-    .join(' ');
-
 /** Parses `name=value` pairs. Returns undefined for a repeated name or another operator, such as `!=` or `=~`. */
 export function parseMatcher(pairs: readonly string[]): AlertMatcher | undefined {
   const entries = new Map<string, string>();
@@ -102,7 +96,3 @@ export function parseMatcher(pairs: readonly string[]): AlertMatcher | undefined
   }
   return Object.fromEntries(entries);
 }
-
-/** Formats the alerts that a silence selects. */
-export const formatSelection = ({ match, except = [] }: Silence): string =>
-  [match, ...except].map(formatMatcher).join(', except ');

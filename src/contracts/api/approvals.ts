@@ -3,24 +3,15 @@ import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
-import { describeSteps, StepView } from '../decision/steps.ts';
+import { StepView } from '../decision/steps.ts';
 import { Comments, countComments } from '../incidents/comments.ts';
 import { Header } from '../incidents/header.ts';
-import type { Incident } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
-import {
-  Alternative,
-  ApprovalStatus,
-  compareOperations,
-  Decision,
-  type OperationRecord,
-  Proposal,
-} from '../remediation/remediation.ts';
+import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
 import { Schedule } from '../remediation/timing.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { StepReport } from '../user-steps/report.ts';
-import { listUnacknowledged } from '../user-steps/request.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -244,90 +235,6 @@ export const ApprovalDetails = ApprovalRequestView.extend({
 });
 export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
 nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run result and policy decision.');
-
-/** What else is known about a request. */
-interface RequestRecords {
-  /** From the incident's overview. */
-  done?: string[];
-  /** Pass them only for a reader who may see the output of commands. */
-  operations?: readonly OperationRecord[];
-  decisions?: readonly Decision[];
-  /** The ID of the signed-in user. Without it, no objection counts as acknowledged. */
-  viewer?: string | undefined;
-}
-
-/** Joins a request with its proposal and incident. It redacts nothing. */
-export function toApprovalDetails(
-  request: ApprovalRequestView,
-  proposal: Proposal,
-  { triage, comments }: Pick<Incident, 'triage' | 'comments'>,
-  { done = [], operations = [], decisions = [], viewer }: RequestRecords = {},
-): ApprovalDetails {
-  const {
-    cluster,
-    plan,
-    alternatives = [],
-    submission,
-    askedBy,
-    citations,
-    edit,
-    inputError,
-    dryRun,
-    policy,
-  } = proposal;
-  const unacknowledged = listUnacknowledged(request, viewer);
-  const ownOperations = operations.filter((item) => item.proposal === request.proposal);
-  return {
-    ...request,
-    name: `${request.incident}.${request.id}`,
-    cluster,
-    severity: triage?.severity,
-    plan,
-    steps: describeSteps({ ...proposal, ...request, unacknowledged, operations: ownOperations }),
-    unacknowledged,
-    alternatives,
-    submittedBy: submission?.by,
-    submitterToken: submission?.token,
-    askedBy,
-    citations,
-    edit,
-    inputError,
-    // The overview of a plan that has started describes that plan too.
-    earlierAttempts: request.kind !== 'confirmation' && done.length > 0 ? done : undefined,
-    previousOutput: findPreviousOutput(request, ownOperations),
-    comments,
-    votes: listVotes(request, decisions),
-    dryRun: dryRun ?? null,
-    policy: policy ?? null,
-  };
-}
-
-const maxQuestions = 20;
-
-function listVotes({ id, approvals }: ApprovalRequestView, decisions: readonly Decision[]): ApprovalDetails['votes'] {
-  const own = decisions.filter((item) => item.approvalRequest === id).sort((a, b) => (a.at < b.at ? -1 : 1));
-  const votes = [
-    ...approvals.map((user) => own.findLast(({ by, verdict }) => by === user && verdict === 'approved')),
-    ...own.filter(({ verdict }) => verdict === 'need_more_info').slice(-maxQuestions),
-    own.findLast(({ verdict }) => verdict === 'rejected'),
-  ].filter((vote) => vote !== undefined);
-  return votes.length > 0 ? votes.map(({ by, at, verdict, reason }) => ({ by, at, verdict, reason })) : undefined;
-}
-
-/** Keeps the decision on the same screen. The execution has the whole output. */
-const maxOutput = { lines: 20, length: 1600 };
-
-function findPreviousOutput({ confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
-  if (confirmation?.approved.next !== 'execute' || !['pending', 'info_needed'].includes(status)) return undefined;
-  const own = all.filter((item) => item.direction === 'forward' && item.output.log);
-  const last = own.sort(compareOperations).at(-1);
-  if (last === undefined) return undefined;
-  const log = String(last.output.log).trimEnd();
-  // The body of an HTTP response is often a single line.
-  const end = log.split('\n').slice(-maxOutput.lines).join('\n').slice(-maxOutput.length).toWellFormed();
-  const note = end.length < log.length ? '… (the execution has the earlier output)\n' : '';
-  return { step: last.step + 1, text: note + end };
-}
 
 /** Whether a request is for a plan that has not started, and needs neither a value nor a confirmation. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { Change } from '../changes/change.ts';
-import { describeGaps, HistoryGap } from '../changes/history.ts';
-import { buildChangeReport, type ChangeReport, toChangeView } from '../changes/report.ts';
+import { HistoryGap } from '../changes/history.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant, PlatformTime } from '../common/time.ts';
 import { parseGitUrl, RepositoryId } from '../gitops/repository.ts';
@@ -29,13 +28,6 @@ export const ChangeList = z.strictObject({
 });
 export type ChangeList = z.infer<typeof ChangeList>;
 nameSchema({ ChangeList }, 'Changes, newest first, and the periods in which some may be missing.');
-
-/** Converts a list for display. `maxLength` limits the characters of JSON that its changes take. */
-export const toChangeReport = ({ to, items, gaps }: ChangeList, maxLength = Infinity): ChangeReport =>
-  buildChangeReport(
-    { until: to, changes: items.map((change) => toChangeView(change)), gaps: describeGaps(gaps) },
-    { items: items.length, length: maxLength },
-  );
 
 const line = z.string().trim().min(1).max(200);
 

@@ -70,10 +70,6 @@ export const Execution = z.strictObject({
 export type Execution = z.infer<typeof Execution>;
 nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
 
-/** Formats a step as `2. Restart` or `Rollback of 2. Restart`. */
-export const formatStepTitle = ({ direction, number, title }: ExecutionStep): string =>
-  `${direction === 'rollback' ? 'Rollback of ' : ''}${number}. ${title}`;
-
 /** Routes for running runbooks. */
 export const executionRoutes = defineRoutes('executions', ['inventory', 'clock', 'ids', 'store'], {
   'start-execution': {

@@ -14,15 +14,6 @@ export const PolicyOutcome = PolicyDecision.pick({ band: true, matched: true, re
 export type PolicyOutcome = z.infer<typeof PolicyOutcome>;
 nameSchema({ PolicyOutcome }, 'What a policy would do with a plan.');
 
-/** The name of each verdict in the console and the CLI. */
-export const verdictLabels: Readonly<Record<PolicyOutcome['verdict'], string>> = {
-  allow: 'Auto-approved',
-  needs_approval: 'Needs approval',
-  suggest: 'Suggested',
-  frozen: 'Frozen',
-  refuse: 'Refused',
-};
-
 const Count = z.int().min(0).max(1_000_000);
 const AssumedPlan = z.strictObject({
   action: z.string().max(200),

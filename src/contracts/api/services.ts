@@ -47,22 +47,6 @@ nameSchema({ ProbeRunDetails }, 'A run and its report.');
 export const getManifestPath = (...segments: string[]): string =>
   ['/api/v1/service-manifests', ...segments.map(encodeURIComponent)].join('/');
 
-/** Formats the schedule of a manifest. */
-export const formatSchedule = (intervalMinutes: number | null): string =>
-  intervalMinutes === null ? 'on request' : `every ${intervalMinutes} min`;
-
-/** Formats why a run took place. */
-export const formatRunKind = ({ baseReport, requestedBy }: ProbeRunRecord): string =>
-  requestedBy === undefined ? 'scheduled' : `${baseReport ? 'enhanced' : 'basic'}, by ${requestedBy}`;
-
-/** Explains why a run has no report. */
-export function explainMissingReport({ status, error }: ProbeRunRecord): string {
-  if (status === 'pending') return 'The run has not finished';
-  return error === undefined
-    ? 'The run found the same as the one before it, so its report was not kept'
-    : `The run failed: ${error}`;
-}
-
 /** The route behind `mendgate services apply`. It is limited to owners, because the server runs the probes in the request. */
 export const serviceFixRoutes = defineRoutes(
   'service-fixes',

@@ -54,7 +54,7 @@ nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
 /** Turns the kill switch on or off. */
 /** Where a change is kept until the database can be written. Only `reserve` survives a restart. */
-const PendingPlace = z.enum(['reserve', 'memory']);
+export const PendingPlace = z.enum(['reserve', 'memory']);
 export type PendingPlace = z.infer<typeof PendingPlace>;
 
 const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
@@ -131,11 +131,3 @@ export const killSwitchRoutes = defineRoutes('kill-switch', ['clock', 'store', '
     response: KillSwitchState,
   },
 });
-
-/** Explains the `pending` field of the kill switch. */
-export const pendingSwitchNotes: Readonly<Record<PendingPlace, string>> = {
-  reserve:
-    'It is not stored yet, because the database cannot be written. It survives a restart, and is stored before any work resumes.',
-  memory:
-    'It is not stored yet, because the disk cannot be written. It is stored before any work resumes, but a restart before then turns it off.',
-};

@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { sanitizeLine } from '../../text/text.ts';
 import { CallerCredential } from '../auth/principal.ts';
 import { Role, User } from '../auth/user.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { sanitizeLine } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { FeatureUse } from '../config/features.ts';
 import { ProjectIds } from '../tenancy/project.ts';

@@ -26,19 +26,3 @@ export type Principal = User & { credential?: CallerCredential };
 
 /** Lists the users who could have sent a request: the caller, and whoever issued the caller's credential. */
 export const listCredentialHolders = ({ id, credential }: Principal): string[] => [id, ...(credential?.issuedBy ?? [])];
-
-const methodLabels: Readonly<Record<AuthMethod, string>> = {
-  oidc: 'single sign-on',
-  email: 'email link',
-  link: 'sign-in link',
-  cli: 'CLI login',
-  startup: 'startup token',
-  'service-token': 'service token',
-  slack: 'Slack',
-};
-
-/** Describes a credential in a few words, such as `service token "ci"` or `sign-in link issued by ada`. */
-export function describeCredential({ method, name, issuedBy = [] }: CallerCredential): string {
-  const label = name === undefined ? methodLabels[method] : `${methodLabels[method]} "${name}"`;
-  return issuedBy.length === 0 ? label : `${label} issued by ${issuedBy.join(', ')}`;
-}

@@ -57,8 +57,6 @@ export function isRevoked(
 
 /** How often a user of an identity provider must sign in to keep their service tokens and Slack link working. */
 export const signInIntervalDays = 30;
-/** Tells that to the user who creates a service token. */
-export const signInNote = `It works only while you sign in at least every ${signInIntervalDays} days.`;
 
 /**
  * Returns the time from which a service token or Slack link does not work until its user signs in again. The identity

@@ -113,10 +113,6 @@ export const AwsLogSource = z.object({
 });
 export type AwsLogSource = z.infer<typeof AwsLogSource>;
 
-/** Names a log source in a message. */
-export const formatLogSource = ({ type, group }: AwsLogSource): string =>
-  type === 'executions' ? `failed executions of ${group}` : `log group ${group}`;
-
 /** What users set on a resource. Its type lists the keys. */
 export const AwsSettings = z.record(z.string(), Json);
 export type AwsSettings = z.infer<typeof AwsSettings>;

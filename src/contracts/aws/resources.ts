@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatAwsLocation, formatKind, type Resource } from '../common/resource.ts';
+import { formatKind, type Resource } from '../common/resource.ts';
 import { findResourceType } from './resource-types/registry.ts';
 import { awsKinds } from './state.ts';
 
@@ -49,20 +49,6 @@ export const leadsToCluster = (resource: Pick<Resource, 'kind'> | undefined): bo
   resource !== undefined &&
   (hasAddress(resource) ||
     [awsKinds.loadBalancer, awsKinds.targetGroup, alarmKind].some((kind) => kind === resource.kind));
-
-/** Returns where an incident is: its cluster, its AWS account and Region, or both if an alarm has led to a cluster. */
-export function formatLocation({
-  resource,
-  located,
-  cluster,
-}: {
-  located?: { resource: Resource } | undefined;
-  resource?: Resource | undefined;
-  cluster?: string | undefined;
-}) {
-  const account = formatAwsLocation(located?.resource ?? resource);
-  return account && cluster && leadsToCluster(resource) ? `${account} / ${cluster}` : (account ?? cluster);
-}
 
 /** How many of the versions before that of a Lambda alias are read. */
 export const maxEarlierVersions = 3;

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { formatResource } from '../common/resource.ts';
 import { Instant, secondsBetween } from '../common/time.ts';
 
 /** A commit. Its author chose every field except `sha` and `url`. */
@@ -40,24 +39,3 @@ export const isSafeRevision = (text: string): boolean => /^\w[\w.+-]{0,127}$/.te
 /** Whether a report can be about a rollout. A pipeline reports within half an hour before or after it. */
 export const isReportOf = (reportedAt: Instant, rolloutAt: Instant | undefined): boolean =>
   rolloutAt !== undefined && Math.abs(secondsBetween(reportedAt, rolloutAt)) <= 1800;
-
-/** Shortens a commit hash, and leaves a tag as it is. */
-export const shortenRevision = (revision: string): string =>
-  /^[0-9a-f]{13,}$/.test(revision) ? revision.slice(0, 7) : revision;
-
-/** Says in one sentence which commits a range has. */
-export function describeCommitRange({ workload, repository, basis, from, to, wasHealthy }: CommitRange): string {
-  const name = formatResource(workload);
-  const span =
-    from === undefined
-      ? `up to the current revision of ${name}`
-      : `from the ${wasHealthy ? 'last healthy' : 'previous'} revision of ${name} (${shortenRevision(from)}) to the current one`;
-  return `Commits in ${repository} ${span} (${shortenRevision(to)}), according to ${basis}`;
-}
-
-/** Formats a range as lines of text. */
-export const formatCommitRange = (range: CommitRange): string[] => [
-  `${describeCommitRange(range)}:`,
-  ...range.commits.map(({ sha, subject, author }) => `  ${shortenRevision(sha)} ${subject} (${author})`),
-  ...(range.gap === undefined ? [] : [`  ${range.gap}`]),
-];

@@ -144,23 +144,6 @@ export const credentialTypes: Readonly<Record<ConnectionType, readonly Credentia
 /** Returns the name prefix of the IAM roles that a tenant may use. Tenants and Mendgate's own roles have no dots. */
 export const getTargetRolePrefix = (tenant: string): string => `mendgate.${tenant}.`;
 
-/** Formats where a connection leads. */
-export function formatAddress(spec: ConnectionSpec): string {
-  switch (spec.type) {
-    case 'ssh':
-      return `${spec.username}@${spec.host}:${spec.port}`;
-    case 'postgres':
-    case 'mysql':
-      return `${spec.username}@${spec.host}:${spec.port}/${spec.database}`;
-    case 'odbc':
-      return `${spec.username}@${spec.dsn}`;
-    case 'aws':
-      return `${spec.roleArn ?? spec.credential} in ${spec.region}`;
-    default:
-      return [spec.url, ...spec.allowedOrigins].join(', ');
-  }
-}
-
 /** Returns the base URL of an HTTP connection, which its address starts with. */
 export const getBaseUrl = ({ address }: ConnectionInfo): string => address.split(', ', 1).join('');
 
@@ -170,20 +153,5 @@ export const allowsModelSql = (spec: ConnectionSpec): boolean => 'allowModelSql'
 /** The label of a connection on which Mendgate runs a model's statement. */
 export const modelSqlAccess = "runs the model's SQL";
 
-/** Returns what a plan knows about a connection. */
-export const toConnectionInfo = ({ name, spec }: NamedConnection): ConnectionInfo => ({
-  name,
-  type: spec.type,
-  readOnly: spec.readOnly,
-  ...(allowsModelSql(spec) && { allowModelSql: true }),
-  address: formatAddress(spec),
-});
-
 /** The label of a connection to which any project's approvers can approve writes. */
 export const sharedAccess = 'read-write, shared';
-
-/** Formats what a connection allows. */
-export function formatAccess({ readOnly, shared }: ConnectionSpec): string {
-  if (readOnly) return 'read-only';
-  return shared ? sharedAccess : 'read-write';
-}

@@ -4,9 +4,6 @@
 /** The ID that is reserved for a simulated cluster. Its incidents are simulated, whichever adapter serves it. */
 export const simulatedClusterId = 'demo';
 
-/** Marks the basis of a plan for a simulated cluster. */
-export const simulationNote = 'demo cluster';
-
 /** Returns the dataset that holds the history of simulated or of real targets. */
 export const toDataset = (isSimulated: boolean | undefined) => (isSimulated ? 'demo' : 'live');
 

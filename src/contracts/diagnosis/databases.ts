@@ -150,7 +150,3 @@ export type DatabaseRead = z.infer<typeof DatabaseRead>;
 /** Whether a server answered promptly and completely. */
 export const isResponsive = ({ result }: DatabaseRead): boolean =>
   result.is === 'read' && result.unread === undefined && result.slowSeconds === undefined;
-
-/** Names a database: `shop/postgres`, or its host. */
-export const formatDatabase = ({ service, host }: Omit<DatabaseIdentity, 'engine'>): string =>
-  service ? `${service.namespace}/${service.name}` : host;

@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { formatCount } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { ActionCall, Opinion, Origin, Stopgap, Target } from '../remediation/plan.ts';
 import { SafetyLevel } from '../remediation/safety.ts';
@@ -92,16 +91,6 @@ export function splitFindings(findings: readonly Finding[] = []): Finding[] {
   for (const part of parts) separate.splice(part.rank - 1, 0, part);
   return separate;
 }
-
-/** Says how long an LLM expects the fix of a finding to take, if it gave an estimate. */
-export const describeEstimate = ({ estimatedMinutes }: Finding): string | undefined =>
-  estimatedMinutes === undefined
-    ? undefined
-    : `The model estimates that the fix takes ${formatCount(estimatedMinutes, 'minute')}.`;
-
-/** Names what the rules had reported for a merged finding, so that a misled LLM cannot hide it. */
-export const describeMergedRules = ({ mergedFrom = [] }: Finding): string[] =>
-  mergedFrom.flatMap(({ origin, cause, object }) => (origin === 'llm' ? [] : `${cause.title} (${object.name})`));
 
 /** Evidence that could not be collected or analyzed, and the reason. */
 export const EvidenceGap = z.strictObject({

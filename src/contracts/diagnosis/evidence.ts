@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ChangeView, listDiffLines } from '../changes/report.ts';
+import { ChangeView } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { SignalType } from './signals.ts';
 
@@ -60,22 +60,6 @@ export type CitedLine = z.infer<typeof CitedLine>;
 export const EvidenceLine = z.strictObject({ id: z.string(), ...CitedLine.shape, quotation: Quotation.optional() });
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
 nameSchema({ EvidenceLine }, 'An observation and its source.');
-
-/** Writes a piece of evidence as one line, without its source. */
-export function formatCitedLine({
-  message,
-  note,
-  quotation,
-}: Pick<EvidenceLine, 'message' | 'note' | 'quotation'>): string {
-  if (note === undefined) return message;
-  return `${quotation ? `“${message}”` : message} (${note})`;
-}
-
-/** Like `formatCitedLine`, but a change is followed by the lines of its diff. */
-export const formatWithDiff = (line: Omit<EvidenceLine, 'id' | 'from'>): string[] => [
-  formatCitedLine(line),
-  ...(line.change ? listDiffLines(line.change) : []),
-];
 
 /** What could not be read, and why. `source` names it for people, and `ref` for code. */
 export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), reason: z.string() });

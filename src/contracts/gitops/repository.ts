@@ -130,16 +130,6 @@ export function isOpenTo({ reading }: Repository, project: string | undefined): 
   return project === undefined ? reading.projects.length === 0 : reading.projects.includes(project);
 }
 
-/** Says what Mendgate may do in a repository, in one phrase for each use. */
-export function describeUses({ isReadOnly, reading }: Repository): string[] {
-  const pullRequests = isReadOnly ? [] : ['pull requests'];
-  if (reading === undefined) return pullRequests;
-  const { projects, paths } = reading;
-  const listed = projects.length === 0 ? 'incidents without a project' : `incidents of ${projects.join(', ')}`;
-  const readers = projects.includes(everyProject) ? 'all incidents' : listed;
-  return [...pullRequests, `${readers} can read ${paths.length === 0 ? 'all paths' : paths.join(', ')}`];
-}
-
 /** All connected repositories. */
 export const RepositoryList = z.strictObject({ items: z.array(Repository) });
 nameSchema({ RepositoryList }, 'The connected repositories.');

@@ -103,14 +103,6 @@ export const RenderedEffect = z.strictObject({
 });
 export type RenderedEffect = z.infer<typeof RenderedEffect>;
 
-/** Formats an effect as one line that needs no heading. */
-export function formatEffect({ type, object, field, before, after }: RenderedEffect): string {
-  const verb = { added: 'adds', changed: 'changes', removed: 'removes' }[type];
-  const subject = field === undefined ? object : `${field} of ${object}`;
-  const values = [before, after].filter((value) => value !== undefined).join(' -> ');
-  return `Also ${verb} ${subject}${values && `: ${values}`}`;
-}
-
 /** A pull request that a plan will open. */
 export const PlannedPullRequest = z.strictObject({
   /** The URL of a connected repository. */

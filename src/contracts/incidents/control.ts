@@ -1,7 +1,5 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { addPeriod } from '../common/text.ts';
-import type { StopRequest } from '../remediation/remediation.ts';
 
 /** Something that an approver can ask for now. It is derived from the incident's records, and never stored. */
 export const Control = z.strictObject({
@@ -13,14 +11,6 @@ export const Control = z.strictObject({
 });
 export type Control = z.infer<typeof Control>;
 nameSchema({ Control }, 'A plan that an approver can roll back, keep, undo or ask for.');
-
-/** What the console and the CLI call each type of control. */
-export const controlLabels = {
-  roll_back: 'Roll back now',
-  keep: 'Keep the change',
-  undo: 'Undo this fix',
-  plan: 'Plan this',
-} as const satisfies Record<Control['type'], string>;
 
 const requestFields = {
   id: z
@@ -42,7 +32,3 @@ nameSchema({ StopVerificationRequest }, 'A request to roll back or keep a plan t
 export const PlanRequest = z.strictObject({ type: Control.shape.type.extract(['undo', 'plan']), ...requestFields });
 export type PlanRequest = z.infer<typeof PlanRequest>;
 nameSchema({ PlanRequest }, 'A request for a plan that undoes a fix or runs a suggested action.');
-
-/** Says who stopped a verification, and why. */
-export const describeStopRequest = ({ type, by, reason }: StopRequest): string =>
-  addPeriod(`"${controlLabels[type]}" was chosen by ${by}${reason ? `: ${reason}` : ''}`);

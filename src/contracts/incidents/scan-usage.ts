@@ -18,15 +18,3 @@ nameSchema({ ScanUsage }, "An incident's paid reads of logs and metrics, and the
 
 /** The unit of prices and limits, in bytes. */
 export const gigabyte = 1e9;
-
-/** Describes the usage in one line, such as `2.40 of 20 GB scanned in 3 searches, about $0.01`. */
-export function describeScanUsage({ searches, bytes, costUsd, maxBytes, aws }: ScanUsage): string {
-  const scanned = `${(bytes / gigabyte).toFixed(2)} of ${maxBytes / gigabyte} GB scanned`;
-  const cost = costUsd < 0.01 ? 'less than $0.01' : `about $${costUsd.toFixed(2)}`;
-  const count = (number: number) => `${number} search${number === 1 ? '' : 'es'}`;
-  return [
-    ...(searches > 0 || !aws ? [`${scanned} in ${count(searches)}`] : []),
-    ...(aws ? [`${aws.metrics} metrics and ${count(aws.searches)} in CloudWatch`] : []),
-    cost,
-  ].join(', ');
-}

@@ -16,7 +16,3 @@ export const Citation = z.strictObject({
 });
 export type Citation = z.infer<typeof Citation>;
 nameSchema({ Citation }, 'A passage retrieved from the knowledge base.');
-
-/** Formats a citation as one line, without the passage. */
-export const formatCitation = ({ id, document }: Citation): string =>
-  `[${id}] ${document.title} (${document.type}, ${document.path})`;

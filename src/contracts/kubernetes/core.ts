@@ -283,9 +283,6 @@ export const Service = KubeObject.extend({
 });
 export type Service = z.infer<typeof Service>;
 
-/** The label that names the Service of an EndpointSlice. */
-export const serviceNameLabel = 'kubernetes.io/service-name';
-
 /** A discovery.k8s.io/v1 EndpointSlice. */
 export const EndpointSlice = KubeObject.extend({
   endpoints: z

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatResource, Resource } from '../common/resource.ts';
+import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { AppliedFix, Dataset, Problem } from './episode.ts';
@@ -11,14 +11,6 @@ export const StrategyScope = z.discriminatedUnion('level', [
   z.strictObject({ level: z.literal('resource'), cluster: z.string(), resource: Resource }),
 ]);
 export type StrategyScope = z.infer<typeof StrategyScope>;
-
-/** Formats a scope, such as `namespace shop in prod`. */
-export function formatScope(scope: StrategyScope): string {
-  if (scope.level === 'cause') return 'all resources';
-  const location = scope.cluster ? `in ${scope.cluster}` : 'outside Kubernetes';
-  if (scope.level === 'resource') return `${formatResource(scope.resource)} ${location}`;
-  return `${scope.namespace ? `namespace ${scope.namespace}` : 'resources without a namespace'} ${location}`;
-}
 
 /** Weighted evidence for and against a strategy's ending the symptom, decayed to the time `at`. */
 export const Weights = z.strictObject({

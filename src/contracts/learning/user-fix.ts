@@ -1,8 +1,7 @@
 import * as z from 'zod';
-import { formatResource, Resource } from '../common/resource.ts';
+import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { attemptLabels } from '../incidents/lifecycle.ts';
 import type { Plan } from '../remediation/plan.ts';
 import { Episode } from './episode.ts';
 
@@ -27,7 +26,3 @@ export interface RecalledFix {
   fix: UserFix;
   plan: Plan;
 }
-
-/** Describes a fix in one line, without its changes. */
-export const formatUserFix = ({ title, ranBy = 'a user', resource, incident, at, outcome }: UserFix): string =>
-  `"${title}": ${attemptLabels[outcome].name} (run by ${ranBy} on ${formatResource(resource)}, ${at.slice(0, 10)}, incident ${incident})`;

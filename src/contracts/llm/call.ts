@@ -57,10 +57,6 @@ export type LlmFailure = z.infer<typeof LlmFailure>;
 /** The failures after which the same request may succeed. */
 export const transientReasons: ReadonlySet<LlmFailure['reason']> = new Set(['throttled', 'timeout', 'unavailable']);
 
-/** What to do when a model has declined a request for its content. */
-export const refusalHint =
-  'Safety filters can react to attack strings in logs. List a fallback model after this one, because another model usually answers.';
-
 /** The result of every call in a deployment without an LLM. */
 export const notConfigured: LlmFailure = {
   reason: 'disabled',
@@ -140,7 +136,3 @@ export type LlmHealth = z.infer<typeof LlmHealth>;
 
 /** Stands in for an incident's ID in the usage of connection tests. */
 export const connectionTestId = 'check';
-
-/** Says which models answered a test call, with any warnings and missing prices. */
-export const describeTestCall = (check: { models: string[]; warnings: string[]; missingPrices?: string[] }): string =>
-  [`${check.models.join(' and ')} answered a test call.`, ...check.warnings, ...(check.missingPrices ?? [])].join(' ');

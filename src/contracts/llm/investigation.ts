@@ -94,13 +94,6 @@ export const AgentStep = z.strictObject({
 });
 export type AgentStep = z.infer<typeof AgentStep>;
 
-/** Says in one line what a step did, such as `2. Read logs of pod/shop/cart-1 app`. */
-export function describeStep({ number, tool, input }: AgentStep): string {
-  if (tool === 'answer') return `${number}. Answer`;
-  // The steps of an older incident can have a tool that checked a plan.
-  return tool === 'propose' ? `${number}. Check a fix (${input})` : `${number}. Read ${input || tool}`;
-}
-
 /**
  * Why an agent stopped. It is asked for its answer when it reaches a limit, after three replies that achieve nothing
  * (`no_progress`), and after a request that the provider did not serve (`interrupted`). An agent that can wait for

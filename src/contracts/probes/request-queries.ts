@@ -1,7 +1,7 @@
 // A team's own queries for the requests to a workload, and the preview of what they match.
 import * as z from 'zod';
+import { formatCount } from '../../text/text.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { formatCount } from '../common/text.ts';
 
 const Query = z.string().min(1).max(2000);
 
@@ -53,8 +53,6 @@ export const RequestPreview = z.strictObject({
 export type RequestPreview = z.infer<typeof RequestPreview>;
 nameSchema({ RequestPreview }, 'The requests that verification would count for a workload.');
 
-const maxValues = 6;
-
 /** Formats the counts of a preview as two sentences. */
 export function describeCounts({ now, lastHour }: CounterPreview): string[] {
   const describe = ({ total, failed }: z.infer<typeof Count>) => {
@@ -65,18 +63,4 @@ export function describeCounts({ now, lastHour }: CounterPreview): string[] {
     now ? `Now: ${describe(now)} in ${now.seconds} seconds.` : 'Now: no samples.',
     `Last hour: ${describe(lastHour)}.`,
   ];
-}
-
-/** Says how many series a selector matches. */
-export const describeMatch = ({ query, selector, count }: SeriesMatch): string =>
-  count === undefined ? `Labels of ${selector}` : `${query}: ${selector} matches ${count || 'no'} series`;
-
-/** Lists each label of the matched series with its values, such as `code: 200, 500`. */
-export function listMatchedLabels({ series }: SeriesMatch): string[] {
-  const labels = Map.groupBy(series.flatMap(Object.entries), ([name]) => name);
-  labels.delete('__name__');
-  return [...labels.keys()].sort().map((name) => {
-    const values = [...new Set(labels.get(name)?.map(([, value]) => value))].sort();
-    return `${name}: ${values.slice(0, maxValues).join(', ')}${values.length > maxValues ? ', …' : ''}`;
-  });
 }

@@ -18,7 +18,7 @@ export const Deployer = z.discriminatedUnion('tool', [
 export type Deployer = z.infer<typeof Deployer>;
 
 /** A step whose change the source does not have. The step has the object and the values. */
-const UndeclaredStep = z.strictObject({
+export const UndeclaredStep = z.strictObject({
   /** Its position in the plan. */
   position: z.int().min(0),
   /** The fields to change in the source. Empty for a command, and if the step creates or deletes the object. */
@@ -45,19 +45,3 @@ nameSchema(
   { Overwrite },
   'The live changes of a plan that the next deployment can undo, and the tool that deploys them.',
 );
-
-/** Names a deployer, as in `Helm release shop`. */
-export function nameDeployer(deployer: Deployer): string {
-  switch (deployer.tool) {
-    case 'helm':
-      return deployer.release === undefined ? 'Helm' : `Helm release ${deployer.release}`;
-    case 'kubectl':
-      return 'kubectl apply';
-    case 'cloudformation':
-      return `CloudFormation stack ${deployer.stack}`;
-    case 'terraform':
-      return 'Terraform';
-    case 'gitops':
-      return deployer.name;
-  }
-}

@@ -5,10 +5,6 @@ import { Instant } from '../common/time.ts';
 export const HelmParameter = z.object({ name: z.string(), value: z.string(), forceString: z.boolean().optional() });
 export type HelmParameter = z.infer<typeof HelmParameter>;
 
-/** Formats a parameter as an option of Helm. */
-export const formatHelmParameter = ({ name, value, forceString }: HelmParameter): string =>
-  `--set${forceString ? '-string' : ''}=${name}=${value}`;
-
 /** One version of a published chart, or a directory in a commit of a connected repository. */
 export const HelmChart = z.union([
   z.strictObject({ repository: z.string(), name: z.string(), version: z.string() }),
@@ -26,9 +22,3 @@ export const HelmChange = z.strictObject({
   unchangedSince: Instant.optional(),
 });
 export type HelmChange = z.infer<typeof HelmChange>;
-
-/** Says what a change does, as an instruction. */
-export const describeHelmChange = ({ release, upgrade }: HelmChange): string =>
-  upgrade
-    ? `Upgrade Helm release ${release} with ${upgrade.parameters.map(({ name, value }) => `${name}=${value}`).join(', ')}`
-    : `Roll back Helm release ${release}`;

@@ -67,15 +67,6 @@ export const PlanInput = z.strictObject({
 });
 export type PlanInput = z.infer<typeof PlanInput>;
 
-/** Tells an approver what to enter for an input. */
-export function describeInput({ description, type = 'string', suggestions = [], sources = {} }: PlanInput): string {
-  const offered = suggestions.map((value) =>
-    Object.hasOwn(sources, value) ? `${value} from ${sources[value]}` : value,
-  );
-  const format = { string: '', integer: ' (integer)', json: ' (JSON)' }[type];
-  return `${description}${format}${offered.length > 0 ? ` (suggested, not checked: ${offered.join(', ')})` : ''}`;
-}
-
 /** Lists a plan's steps and then its final steps. Operations refer to them by these positions. */
 export const listAllSteps = ({ steps, finalSteps = [] }: Plan): PlanStep[] => [...steps, ...finalSteps];
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { formatWeekly, Instant, WeeklyWindow } from '../common/time.ts';
+import { Instant, WeeklyWindow } from '../common/time.ts';
 import { isTimeZone } from '../common/time-zone.ts';
 import { Risk } from './plan.ts';
 
@@ -58,12 +58,6 @@ export const Freeze = z
   .refine(({ start, end, weekly }) => weekly || (start && end), 'set start and end, or weekly')
   .refine(({ start, end }) => !start || !end || start < end, { path: ['end'], error: 'must be after start' });
 export type Freeze = z.infer<typeof Freeze>;
-
-/** Says when a freeze applies, for example `until 2027-01-04 00:00 every Mon,Tue 20:00-07:00 UTC`. */
-export function describeFreezeTimes({ start, end, weekly, timeZone }: Freeze): string {
-  const bounds = [start && `from ${start.replace('T', ' ')}`, end && `until ${end.replace('T', ' ')}`];
-  return [...bounds.filter(Boolean), weekly ? `every ${formatWeekly(weekly, timeZone)}` : timeZone].join(' ');
-}
 
 /** Bounds the size of each matching plan, or how many of them start. No approval overrides it. */
 const PolicyLimit = z
@@ -128,10 +122,6 @@ export const Policy = z
   });
 export type Policy = z.infer<typeof Policy>;
 nameSchema({ Policy }, 'The policy bands and the conditions that select them.');
-
-/** Lists a policy's conditions in the order in which they are evaluated. */
-export const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
-  order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
 
 /** Whether a band is one of those that the default policy has. */
 export const isBuiltInBand = (band: string): boolean => ['AUTO', 'PROPOSE', 'REVIEW'].includes(band);

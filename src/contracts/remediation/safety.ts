@@ -62,13 +62,6 @@ export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 export const SafetyLevel = z.enum(['routine', 'review', 'danger']);
 export type SafetyLevel = z.infer<typeof SafetyLevel>;
 
-/** The names that users see for the levels. */
-export const safetyLevelLabels: Readonly<Record<SafetyLevel, string>> = {
-  routine: 'Routine',
-  review: 'Review',
-  danger: 'Danger',
-};
-
 /** A risk that the safety check found in a plan, in complete sentences. */
 export const SafetyWarning = z.strictObject({
   rule: z.string(),
@@ -100,19 +93,10 @@ export interface SafetySummary {
 }
 
 /** The parts of a plan that determine its level. */
-interface CheckedParts {
+export interface CheckedParts {
   warnings?: readonly SafetyWarning[] | undefined;
   notes?: readonly string[] | undefined;
   inputs?: readonly unknown[] | undefined;
-}
-
-/** Sorts what the safety check found in a plan by level. A plan that still needs values has not been checked. */
-export function summarizeSafety({ warnings = [], notes = [], inputs }: CheckedParts): SafetySummary {
-  const dangers = warnings.filter(({ isDanger }) => isDanger).map(({ message }) => message);
-  const toReview = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
-  const summary = { dangers, toReview, notes: [...notes] };
-  if (dangers.length > 0) return { level: 'danger', ...summary };
-  return { level: toReview.length > 0 || inputs !== undefined ? 'review' : 'routine', ...summary };
 }
 
 /** Lists the warnings that a human has yet to judge, and that therefore prevent automatic approval. */

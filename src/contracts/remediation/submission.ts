@@ -44,10 +44,6 @@ export const Submitted = z.strictObject({
 });
 export type Submitted = z.infer<typeof Submitted>;
 
-/** Names a submitter, such as `ada` or `owner with the token agent`. */
-export const describeSubmitter = ({ by, token }: Pick<Submitted, 'by' | 'token'>): string =>
-  token === undefined ? by : `${by} with the token ${token}`;
-
 /** Lists the users who could have submitted a plan, and therefore cannot approve it. */
 export const listSubmitters = (submission: Submitted | undefined): string[] =>
   submission === undefined ? [] : [submission.by, ...(submission.countsAs ?? [])];

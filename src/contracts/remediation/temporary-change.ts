@@ -1,11 +1,10 @@
 // The record of a change that should not stay as it is, and the sentences that describe one.
 import * as z from 'zod';
-import { describeFieldDiff, FieldDiff, isOwnManager } from '../changes/change.ts';
+import { FieldDiff } from '../changes/change.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { joinSentences, toSentence } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
-import { Deployer, nameDeployer } from './deployer.ts';
+import { Deployer } from './deployer.ts';
 
 /** How a temporary change ended. */
 export const TemporaryEnd = z.strictObject({
@@ -61,31 +60,3 @@ export const TemporaryChange = z.strictObject({
 });
 export type TemporaryChange = z.infer<typeof TemporaryChange>;
 nameSchema({ TemporaryChange }, 'A stopgap, or a change that its source does not have.');
-
-/** Describes the fields of a change, one in each line, or names it if it has none. */
-export const describeFields = ({ fields, title }: TemporaryChange): string[] =>
-  fields.length > 0 ? fields.map(describeFieldDiff) : [title];
-
-/** Says why a change is or was temporary. */
-export function describeReason({ stopgap, deployer, end }: TemporaryChange): string {
-  const lack = end ? 'did not have it' : 'does not have it, so the next deployment can undo it';
-  return joinSentences(
-    stopgap !== undefined && toSentence(`it ${end ? 'was' : 'is'} a stopgap: ${stopgap}`),
-    deployer && `The source of ${nameDeployer(deployer)} ${lack}.`,
-  );
-}
-
-const endings: Record<TemporaryEnd['type'], string> = {
-  deployed: 'Kept in a deployment',
-  accepted: 'Accepted',
-  undone: 'Undone',
-  reverted: 'Set back to the earlier value',
-  changed: 'Replaced with another value',
-  deleted: 'The resource was deleted',
-};
-
-/** Says how a change ended, as in `Accepted by ada: the load is here to stay`. */
-export function describeEnd({ type, by, revision, note }: TemporaryEnd): string {
-  const author = revision ?? (isOwnManager(by) ? 'a fix of Mendgate' : by);
-  return `${endings[type]}${author ? ` by ${author}` : ''}${note ? `: ${note}` : ''}`;
-}

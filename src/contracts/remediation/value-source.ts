@@ -25,26 +25,6 @@ nameSchema({ ValueSource }, 'Where a value in a plan comes from.');
 export const ValueSources = z.record(z.string(), ValueSource);
 export type ValueSources = z.infer<typeof ValueSources>;
 
-const descriptions: Record<ValueSource, string> = {
-  history: "from this resource's own history",
-  earlier: 'an earlier value that the diagnosis does not point to',
-  state: "from this resource's current state",
-  linked: 'from an object that is linked to this resource',
-  calculation: 'calculated from observed values',
-  estimate: 'estimated by Mendgate',
-  default: 'a default in place of the configured value',
-  typo: 'the correction of an evident typo',
-  human: 'entered by a user',
-  runbook: 'from the runbook',
-  alert: 'from the text of the alert',
-  submitter: 'chosen by the submitter',
-  llm: 'chosen by the LLM',
-  'llm-target': 'from the runbook, for a resource that the LLM chose',
-};
-
-/** Describes a source as a phrase, such as "chosen by the LLM". */
-export const describeSource = (source: ValueSource): string => descriptions[source];
-
 /** Whether Mendgate derived the values from a source from the cluster or its history, so that nobody chose them. */
 export const isFromCluster = (source: ValueSource): boolean =>
   ['history', 'state', 'linked', 'calculation', 'estimate', 'default', 'typo'].includes(source);
@@ -61,12 +41,3 @@ export const isRestored = (source: ValueSource | undefined): boolean => source =
 /** Gives every parameter the same source. */
 export const attributeValues = (params: object, source: ValueSource): ValueSources =>
   Object.fromEntries(Object.keys(params).map((name) => [name, source]));
-
-/** Says where a plan's values come from, in one line. Parameters are named only if their sources differ. */
-export function describeSources(sources: ValueSources): string | undefined {
-  const groups = [...new Set(Object.values(sources))].map((source, _, all) => {
-    const names = Object.keys(sources).filter((name) => sources[name] === source);
-    return all.length === 1 ? descriptions[source] : `${names.join(', ')}: ${descriptions[source]}`;
-  });
-  return groups.join('; ') || undefined;
-}

@@ -186,12 +186,6 @@ nameSchema({ VerificationView }, 'What was measured before and after a fix, and 
 /** Returns the ID under which the verification of a proposal's rollback is kept, beside that of the proposal. */
 export const getRollbackId = (proposal: string): string => `${proposal}.rollback`;
 
-/** Returns the title of what the verification with this ID has measured. */
-export function getMeasuredTitle(id: string, proposals: readonly { id: string; plan: { title: string } }[]): string {
-  const proposal = proposals.find((item) => item.id === id || getRollbackId(item.id) === id);
-  return proposal === undefined ? id : `${proposal.id === id ? '' : 'Rollback: '}${proposal.plan.title}`;
-}
-
 /** An incident shows and exports this many verifications, which keeps it below Lambda's response limit of 6 MB. */
 export const maxVerificationViews = 10;
 

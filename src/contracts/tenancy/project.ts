@@ -98,12 +98,6 @@ export const getCallerScope = (caller: Principal & { tenant: string }): AccessSc
 export const isInScope = ({ projects }: AccessScope, limit: readonly string[] | undefined): boolean =>
   limit === undefined || projects === 'all' || limit.some((project) => projects.includes(project));
 
-/** Formats a scope as `CLUSTER` or `CLUSTER=NAMESPACE`. Cluster names can contain slashes. */
-export const formatScope = ({ cluster, namespace }: Location): string => {
-  if (cluster === undefined) return 'a target without a cluster';
-  return namespace === undefined ? cluster : `${cluster}=${namespace}`;
-};
-
 /** Reads `CLUSTER` or `CLUSTER=NAMESPACE,...`. The server validates the result. */
 export function parseScopes(text: string): ProjectScope[] {
   const [cluster = '', namespaces] = text.split(/=(.*)/);

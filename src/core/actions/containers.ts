@@ -1,8 +1,9 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
-import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import { type ContainerState, isStopped } from '../../contracts/probes/observations.ts';
-import { formatMebibytes, type ServiceFix } from '../../contracts/probes/report.ts';
+import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
+import { parseQuantity, quantityToNumber } from '../../shared/kubernetes/quantity.ts';
+import { formatMebibytes } from '../../views/probes/report.ts';
 import type { Action } from './action.ts';
 
 /** One change to a container, as an approver sees it. Only a restart has no `undo`. */

@@ -1,8 +1,8 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { hasPlaceholder } from '../platform/common/redaction.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal } from './action.ts';
 

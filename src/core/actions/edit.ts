@@ -1,7 +1,7 @@
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { type Difference, diffValues } from '../platform/common/diff.ts';

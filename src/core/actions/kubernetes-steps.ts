@@ -3,8 +3,6 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, isRecord } from '../../contracts/common/json.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import { ownsClaims } from '../../contracts/kubernetes/dependents.ts';
-import { findApplier } from '../../contracts/kubernetes/field-managers.ts';
 import type {
   CreateStep,
   DeleteStep,
@@ -14,6 +12,8 @@ import type {
   PlanStep,
 } from '../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
+import { ownsClaims } from '../../shared/kubernetes/dependents.ts';
+import { findApplier } from '../../shared/kubernetes/field-managers.ts';
 import { diffObjects } from '../evidence/changes/diff.ts';
 import { applyChanges, buildGuardedPatch } from './patch.ts';
 import { isOnlyRestart } from './restart.ts';

@@ -1,4 +1,4 @@
-import { ceilDiv, type Quantity, unitQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { ceilDiv, type Quantity, unitQuantity } from '../../shared/kubernetes/quantity.ts';
 
 /** Multiplies a positive quantity by a factor with six decimal places of precision, rounding up. */
 export const multiplyQuantity = (quantity: Quantity, factor: number): Quantity =>

@@ -1,7 +1,7 @@
 import { awsResourceTypes } from '../../contracts/aws/resource-types/registry.ts';
 import type { AwsResourceType } from '../../contracts/aws/resource-types/resource-type.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 import { omitUndefined } from './normalize.ts';
 
 type Lookup = (names: readonly string[]) => string | undefined;

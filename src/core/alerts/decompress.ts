@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { readWithinLimit } from '../../contracts/common/streams.ts';
+import { readWithinLimit } from '../../shared/common/streams.ts';
 import { alertLimits } from './normalize.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { cloudAccountLabels, findAwsResource, readAwsLocation } from './aws-resources.ts';
 import { alertLimits, omitUndefined, parseSeverity } from './normalize.ts';
 import { inferCronJobName, inferDeploymentName, inferWorkloadName } from './workload-names.ts';

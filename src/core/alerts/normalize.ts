@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { maxDeliveryBytes, type Severity } from '../../contracts/alerts/alert.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import { type Instant, parseInstant } from '../../contracts/common/time.ts';
+import { normalizeLine } from '../../text/text.ts';
 
 /**
  * Size limits for webhook deliveries. Longer text is truncated and excess labels are dropped. The original payload is

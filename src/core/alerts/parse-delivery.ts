@@ -1,7 +1,7 @@
 import { type Alert, type DeliverySource, ParsedDelivery } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
+import { truncateText } from '../../text/text.ts';
 import { compileMapping } from '../platform/access/auth/webhooks.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { parseUntrustedJson } from '../platform/common/parse-json.ts';

@@ -1,10 +1,11 @@
-import { formatSelection, type Silence } from '../../contracts/alerts/suppression.ts';
+import type { Silence } from '../../contracts/alerts/suppression.ts';
 import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import { addSeconds, formatWeekly, type Instant, parseInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatSelection } from '../../views/alerts/suppression.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';

@@ -1,8 +1,8 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeText } from '../../contracts/common/text.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { sanitizeText } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';

@@ -2,7 +2,7 @@ import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Decision, getAnswer, getKeepChoice, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest, Ballot } from '../../contracts/remediation/request.ts';
+import type { AnyRequest, Ballot } from '../../shared/remediation/request.ts';
 import { parseInputs } from './inputs.ts';
 import { resolveSchedule } from './schedule.ts';
 

@@ -1,8 +1,9 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
-import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
 import type { FollowUp } from '../../contracts/remediation/timing.ts';
+import { type AnyRequest, toBallot } from '../../shared/remediation/request.ts';
+import { formatDuration } from '../../views/common/time.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';

@@ -2,8 +2,8 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import type { Secrets } from '../platform/ports/configuration.ts';
 
 /** The signed payload of an email link. It lets one approver view one approval request and plan until it expires. */

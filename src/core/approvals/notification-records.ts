@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';

@@ -1,8 +1,8 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';

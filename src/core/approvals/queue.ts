@@ -1,6 +1,6 @@
 import { Severity } from '../../contracts/alerts/alert.ts';
 import { Risk } from '../../contracts/remediation/plan.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import type { Item, Store } from '../platform/ports/storage.ts';
 import { approvalOrderPrefix, approvalRankPrefix, indexes } from '../platform/store/keys.ts';
 import { parseList } from '../platform/store/read.ts';

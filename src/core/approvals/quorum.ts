@@ -2,7 +2,7 @@ import type { User } from '../../contracts/auth/user.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest, Ballot } from '../../contracts/remediation/request.ts';
+import type { AnyRequest, Ballot } from '../../shared/remediation/request.ts';
 import { hasSelfSignIn } from '../platform/access/auth/email-sign-in.ts';
 import type { Site } from '../platform/ports/configuration.ts';
 import type { Item, Store } from '../platform/ports/storage.ts';

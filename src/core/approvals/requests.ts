@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';

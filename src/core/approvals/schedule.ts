@@ -1,9 +1,11 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, formatUtcMinute, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Ballot } from '../../contracts/remediation/request.ts';
-import { formatSchedule, type Schedule } from '../../contracts/remediation/timing.ts';
+import type { Schedule } from '../../contracts/remediation/timing.ts';
+import type { Ballot } from '../../shared/remediation/request.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { formatSchedule } from '../../views/remediation/timing.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { keys } from '../platform/store/keys.ts';

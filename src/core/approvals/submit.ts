@@ -13,7 +13,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { type AnyRequest, type Ballot, fromBallot, toBallot } from '../../contracts/remediation/request.ts';
+import { type AnyRequest, type Ballot, fromBallot, toBallot } from '../../shared/remediation/request.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';

@@ -6,7 +6,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AuthorizationStatement, Vote } from '../../contracts/remediation/authorization.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Ballot } from '../../contracts/remediation/request.ts';
+import type { Ballot } from '../../shared/remediation/request.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';

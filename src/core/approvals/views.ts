@@ -1,7 +1,7 @@
 import type { ApprovalRequestView, ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
+import { type AnyRequest, toBallot } from '../../shared/remediation/request.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { assessQuorum, type Roster, waiveQuorum } from './quorum.ts';

@@ -1,8 +1,9 @@
-import { describeCredential, listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
+import { listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Decision } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { listSubmitters, type Submitted } from '../../contracts/remediation/submission.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { describeCredential } from '../../views/auth/principal.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';

@@ -1,9 +1,9 @@
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, isOfKind, toCitedLine } from '../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { citeObject, isOfKind, toCitedLine } from '../../views/diagnosis/provenance.ts';
 import { findAdvice } from '../evidence/cluster/controllers/advice.ts';
 import { listRelatedReports } from '../evidence/cluster/controllers/custom-resources.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';

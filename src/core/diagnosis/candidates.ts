@@ -1,6 +1,6 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
+import { citeObject, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
 import { inferWorkloads } from '../evidence/cluster/workloads/inferred-workloads.ts';
 import { filterTopLevel, isLongRunning, workloadKinds } from '../evidence/cluster/workloads/kinds.ts';

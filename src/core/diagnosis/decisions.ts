@@ -1,10 +1,11 @@
 // What the stages of diagnosis record about a finding, and the sentences with which `diagnose --explain` shows that.
 
 import { likelySuspect } from '../../contracts/changes/suspect.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
-import { formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import { ExplanationLine } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
 import type { Evidence, Grade } from '../evidence/finding.ts';
 import type { Assumption, Category } from './causes/cause.ts';
 import { confidences } from './causes/confidence.ts';

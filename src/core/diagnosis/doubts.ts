@@ -1,11 +1,11 @@
 // Why a diagnosis without a finding is still not "healthy". Nothing is planned for these doubts.
 
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { buildUnexplainedGap, isFailedRead, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
-import { citeQuery, toCitedLine, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { addPeriod } from '../../text/text.ts';
+import { buildUnexplainedGap, isFailedRead, parseGapReason } from '../../views/diagnosis/gaps.ts';
+import { citeQuery, toCitedLine, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { getServicesByName } from '../evidence/cluster/network/resolve.ts';
 import { selectsWorkload } from '../evidence/cluster/network/services.ts';
 import { isReady } from '../evidence/cluster/pods/pod-state.ts';

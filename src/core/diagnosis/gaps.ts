@@ -1,10 +1,10 @@
 // Lists what a diagnosis could not read, find or explain.
 
 import { formatAwsRef } from '../../contracts/aws/resources.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
 import type { EvidenceGap, Finding } from '../../contracts/diagnosis/diagnosis.ts';
-import { buildUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { buildUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { listDoubts } from './doubts.ts';
 import type { Graph } from './graph/graph.ts';

@@ -1,12 +1,13 @@
 // Evidence that is missing, cut or late, and what that means for a finding.
 
 import { formatAwsRef } from '../../contracts/aws/resources.ts';
-import { formatUtcMinute, type Instant, secondsBetween, toInstant } from '../../contracts/common/time.ts';
+import { type Instant, secondsBetween, toInstant } from '../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
-import { isFailedRead } from '../../contracts/diagnosis/gaps.ts';
-import { toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { isFailedRead } from '../../views/diagnosis/gaps.ts';
+import { toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { type AwsView, findAwsView } from '../evidence/aws/view.ts';
 import { buildLogQueries } from '../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';

@@ -1,6 +1,5 @@
 // A model's reasoning cannot be repeated reliably, so its plans depend on facts that need no model.
 
-import { formatResource } from '../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import { AnyKind } from '../../contracts/kubernetes/core.ts';
 import { LlmFacts } from '../../contracts/llm/facts.ts';
@@ -12,6 +11,7 @@ import {
   type Target,
 } from '../../contracts/remediation/plan.ts';
 import { listCalls } from '../../contracts/remediation/sequence.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import type { Write } from '../actions/action.ts';
 import { findTarget } from '../actions/edit.ts';
 import { getWrittenObject, isEdit } from '../actions/sequence.ts';

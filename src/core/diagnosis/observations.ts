@@ -3,7 +3,8 @@
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatObservation, isAtLimit, type Observation, toQuote } from '../../contracts/diagnosis/observation.ts';
+import { isAtLimit, type Observation } from '../../contracts/diagnosis/observation.ts';
+import { formatObservation, toQuote } from '../../views/diagnosis/observation.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Onset } from '../evidence/logs/rates.ts';
 import { compareStrings } from '../evidence/state/cluster-state.ts';

@@ -2,10 +2,10 @@
 
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
-import { addPeriod, sanitizeLine } from '../../contracts/common/text.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import { describeGap, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import { addPeriod, sanitizeLine } from '../../text/text.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { describeGap, parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { toKubernetesResource } from '../alerts/load-balancers.ts';
 import { type RawDelivery, redactAlert, validateDelivery } from '../alerts/parse-delivery.ts';
 import { collectClusterState } from './collect/collect.ts';

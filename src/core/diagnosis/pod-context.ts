@@ -1,7 +1,7 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { citeQuery, refersTo, toCitedLine } from '../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
+import { citeQuery, refersTo, toCitedLine } from '../../views/diagnosis/provenance.ts';
 import { isSuspectContainer, listContainers } from '../evidence/cluster/pods/pod-state.ts';
 import { getContainerUsage } from '../evidence/cluster/pods/resources.ts';
 import type { WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';

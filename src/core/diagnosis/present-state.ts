@@ -1,16 +1,11 @@
 // The state of an incident's target, in the terms that an on-call engineer reports: down, degraded, or unable to roll out.
 
-import {
-  type AlertQuery,
-  appendUnit,
-  formatThreshold,
-  formatValue,
-  isViolation,
-} from '../../contracts/alerts/query.ts';
-import { addPeriod } from '../../contracts/common/text.ts';
+import { type AlertQuery, isViolation } from '../../contracts/alerts/query.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Reading } from '../../contracts/incidents/reading.ts';
+import { addPeriod } from '../../text/text.ts';
+import { appendUnit, formatThreshold, formatValue } from '../../views/alerts/query.ts';
 import { hasRecovered as isRunningSteadily } from '../evidence/cluster/pods/health.ts';
 import { getRecentTermination, isReady } from '../evidence/cluster/pods/pod-state.ts';
 import { findView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';

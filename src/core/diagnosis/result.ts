@@ -6,9 +6,9 @@ import {
   isHealthyResult,
   type StartingWorkload,
 } from '../../contracts/diagnosis/diagnosis.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { isUnexplained, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { discountIncomplete, minGrades, reachesGrade } from './causes/confidence.ts';
 import { getCause } from './causes/registry.ts';
 import { type Decision, explainDecisions, type Refutation } from './decisions.ts';

@@ -1,10 +1,10 @@
 import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
-import { describeGap, isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
 import { isKnownBuiltInKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { OtherKind } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
+import { describeGap, isSourceFailure } from '../../views/diagnosis/gaps.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
 import { isLongRunning } from '../evidence/cluster/workloads/kinds.ts';

@@ -1,7 +1,7 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { isKnownBuiltInKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { citeObject, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { selectsWorkload } from '../evidence/cluster/network/services.ts';
 import { parsePods, parseServices } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';

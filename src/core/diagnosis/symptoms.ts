@@ -1,10 +1,11 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../contracts/alerts/query.ts';
-import { formatResource, type Resource } from '../../contracts/common/resource.ts';
+import type { Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EarlierResults } from '../../contracts/diagnosis/earlier-results.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Graph } from './graph/graph.ts';
 import { dateAlerts } from './graph/onset.ts';

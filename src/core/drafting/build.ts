@@ -1,8 +1,8 @@
 import { type Json, parseTrustedJson } from '../../contracts/common/json.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { fillTemplate, type Variables } from '../planning/runbooks/template.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';

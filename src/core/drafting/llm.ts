@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
-import { getHeading } from '../../contracts/knowledge/text.ts';
+import { getHeading } from '../../shared/knowledge/text.ts';
 import { joinSections } from '../knowledge/page.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { loadModelGuard, refusedCommand } from '../llm/prose.ts';

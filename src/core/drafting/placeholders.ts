@@ -1,8 +1,8 @@
 // Turns the values that a page's reader must fill in into the parameters of a runbook.
 
 import type { SyntaxNode, Word } from 'unbash';
-import { splitCamelCase } from '../../contracts/knowledge/text.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../contracts/runbooks/definition.ts';
+import { splitCamelCase } from '../../shared/knowledge/text.ts';
 import { shortNames } from '../policy/command-guard/kubectl.ts';
 import { secretName } from '../policy/command-guard/rules/credentials.ts';
 import {

@@ -1,9 +1,9 @@
 import { stemmer } from 'stemmer';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getQueryTerms, splitCamelCase, splitWords } from '../../contracts/knowledge/text.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
+import { getQueryTerms, splitCamelCase, splitWords } from '../../shared/knowledge/text.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { matchesWildcard } from '../alerts/suppression.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Embedder } from '../platform/ports/knowledge.ts';

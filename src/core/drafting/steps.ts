@@ -2,8 +2,8 @@
 
 import type { YAMLSeq } from 'yaml';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { requireValidRunbook } from '../planning/runbooks/parse.ts';
 import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';

@@ -3,7 +3,6 @@
 import { stringify } from 'yaml';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { hasRawParams } from '../../contracts/changes/revert.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
@@ -12,6 +11,7 @@ import { maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import type { DraftingSettings, DraftJob, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
 import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { findAction } from '../actions/registry.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import { toTargetKey } from '../evidence/format.ts';

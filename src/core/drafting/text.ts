@@ -1,6 +1,6 @@
 // Makes the untrusted text of a page safe to store in a runbook.
 
-import { sanitizeText, truncateText } from '../../contracts/common/text.ts';
+import { sanitizeText, truncateText } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
 const maxTextLength = 3800;

@@ -1,5 +1,5 @@
 import type { Chunk } from '../../contracts/knowledge/document.ts';
-import { getHeading, splitCamelCase } from '../../contracts/knowledge/text.ts';
+import { getHeading, splitCamelCase } from '../../shared/knowledge/text.ts';
 import { loadChunks } from '../knowledge/page.ts';
 import { type SearchPorts, searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getTerms, measureCoverage, measureMeaning } from './similarity.ts';

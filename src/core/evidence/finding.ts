@@ -1,9 +1,9 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import type { Provenance } from '../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import type { Provenance } from '../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../views/diagnosis/recommended-actions.ts';
 import type { CauseResult } from './types.ts';
 
 /** An observation and the object, event or log it came from. */

@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 import type { Condition, KubeObject } from '../../contracts/kubernetes/core.ts';
-import { type Quantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { type Quantity, quantityToNumber } from '../../shared/kubernetes/quantity.ts';
 
 /** Formats bytes as a Kubernetes quantity: Gi if exact or from 10Gi, otherwise rounded to Mi or Ki. */
 export function formatBytes(bytes: number): string {

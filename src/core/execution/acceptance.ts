@@ -4,8 +4,8 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Authorization, AuthorizationStatement } from '../../contracts/remediation/authorization.ts';
 import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
-import { toBallot } from '../../contracts/remediation/request.ts';
 import { isSuggested } from '../../contracts/remediation/step.ts';
+import { toBallot } from '../../shared/remediation/request.ts';
 import {
   getAnswerSubject,
   getPermission,

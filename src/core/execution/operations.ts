@@ -1,10 +1,10 @@
 import { MendgateError, NotSentError, toMendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import { isFailedCommand, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
+import { truncateText } from '../../text/text.ts';
 import { createOwnWriteItem } from '../evidence/history/aws/calls.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';

@@ -1,5 +1,4 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
@@ -18,6 +17,7 @@ import {
   type PlanStep,
 } from '../../contracts/remediation/step.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
+import { addPeriod } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';

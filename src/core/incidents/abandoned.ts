@@ -1,7 +1,7 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getExecutionName } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { Ports } from '../platform/ports/ports.ts';

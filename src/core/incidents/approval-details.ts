@@ -1,10 +1,12 @@
-import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
-import { describeHeader, type Header } from '../../contracts/incidents/header.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { toApprovalDetails } from '../../views/api/approvals.ts';
+import { describeHeader } from '../../views/incidents/header.ts';
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';

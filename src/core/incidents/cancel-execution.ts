@@ -1,7 +1,7 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { isAbout, isComplete, isGenuine, loadAuthorization } from '../approvals/authorizations.ts';
 import { getApprovalRequest } from '../approvals/requests.ts';

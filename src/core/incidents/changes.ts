@@ -1,12 +1,13 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Change } from '../../contracts/changes/change.ts';
-import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { removeCopies } from '../../contracts/common/json.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
-import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatObjectRef } from '../../contracts/kubernetes/core.ts';
+import { buildChangeReport, toChangeView } from '../../views/changes/report.ts';
+import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, skipUnreadable } from '../platform/store/read.ts';

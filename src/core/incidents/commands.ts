@@ -1,11 +1,11 @@
 import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { sanitizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
 import { addComments } from '../../contracts/incidents/comments.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
+import { sanitizeLine, sanitizeText, truncateText } from '../../text/text.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';

@@ -7,7 +7,8 @@ import { findResourceType } from '../../contracts/aws/resource-types/registry.ts
 import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import { revertActionIds } from '../../contracts/changes/revert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { formatResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { redactAlert, validateDelivery } from '../alerts/parse-delivery.ts';
 import { createAwsEvidence, isDescribable } from '../diagnosis/aws/collect.ts';

@@ -1,4 +1,3 @@
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import {
@@ -9,6 +8,7 @@ import {
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../contracts/remediation/step.ts';
+import { truncateText } from '../../text/text.ts';
 import { findFailedWebhook } from '../evidence/cluster/admission/refused-writes.ts';
 import { hasFailedCommand, loadProposalOperations } from '../execution/operation-records.ts';
 import { hasSucceeded } from '../execution/operations.ts';

@@ -1,10 +1,10 @@
 import pMap from 'p-map';
 import type { IncidentList } from '../../contracts/api/incidents.ts';
 import type { IncidentQuery } from '../../contracts/api/lifecycle.ts';
-import { matchesQuery } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { getUrgencyKey } from '../../contracts/incidents/urgency.ts';
+import { matchesQuery } from '../../views/incidents/filter.ts';
+import { getUrgencyKey } from '../../views/incidents/urgency.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { indexes, keys } from '../platform/store/keys.ts';
 import { iterateList, loadItem, readFilteredPage, skipUnreadable } from '../platform/store/read.ts';

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { LlmSettings } from '../../contracts/config/llm.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { AgentStatus } from '../../contracts/llm/investigation.ts';
-import { isTestIncident } from '../../contracts/setup/test-alert.ts';
+import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { StepInput } from './workflow-state.ts';
 
 /** The input of an investigation that follows a read, or fixes that failed, were rejected or did not pass the dry run. */

@@ -2,7 +2,7 @@ import type { LoopStage, LoopStatus } from '../../contracts/api/reflexion.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
-import { getStatusView } from '../../contracts/incidents/lifecycle.ts';
+import { getStatusView } from '../../views/incidents/lifecycle.ts';
 import { readMetrics } from '../learning/metrics.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';

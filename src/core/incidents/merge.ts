@@ -1,11 +1,12 @@
 import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatCount } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
-import { getStatusName, hasEnded, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { formatCount } from '../../text/text.ts';
+import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';

@@ -1,11 +1,11 @@
 import type { InvestigateNamespaceRequest, InvestigationSummary } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { Pod } from '../../contracts/kubernetes/core.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { isReady } from '../evidence/cluster/pods/pod-state.ts';
 import { createClusterState } from '../evidence/state/cluster-state.ts';

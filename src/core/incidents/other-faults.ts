@@ -1,6 +1,6 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
+import { formatIncidentTitle } from '../../views/incidents/overview.ts';
 import { maxLeadSeconds } from '../execution/verification/readers/workloads.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';

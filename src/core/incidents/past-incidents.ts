@@ -1,13 +1,13 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { normalizeLine, truncateText } from '../../contracts/common/text.ts';
-import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { getFixNote } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getPlanLabel, getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { hasLostRecovery, isHealthyAgain, listAuthors } from '../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { normalizeLine, truncateText } from '../../text/text.ts';
+import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
+import { getFixNote } from '../../views/incidents/fix-report.ts';
+import { getPlanLabel, getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';

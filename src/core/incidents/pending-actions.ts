@@ -1,8 +1,8 @@
 import type { PendingAction } from '../../contracts/api/reviews.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getStatusName } from '../../contracts/incidents/lifecycle.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { getStatusName } from '../../views/incidents/lifecycle.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Ports } from '../platform/ports/ports.ts';

@@ -3,8 +3,8 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { isReadPlan } from '../../contracts/remediation/step.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';

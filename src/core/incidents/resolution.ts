@@ -1,8 +1,9 @@
 // Resolved alerts close an incident only if Mendgate's own reading agrees with them.
-import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { describeObjection, formatFindingTitle } from '../../contracts/incidents/overview.ts';
+import { formatDuration } from '../../views/common/time.ts';
+import { describeObjection, formatFindingTitle } from '../../views/incidents/overview.ts';
 import { listViolatedQueries } from '../diagnosis/alert-query/lapse.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Store } from '../platform/ports/storage.ts';

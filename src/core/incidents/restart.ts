@@ -1,11 +1,11 @@
 // Picks up the work of the workflows that a migration has stopped.
 
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { getExecutionName, type Remediation } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { addPeriod } from '../../text/text.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';

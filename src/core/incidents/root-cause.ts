@@ -1,11 +1,11 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { listResourceWorkloads } from '../diagnosis/subjects.ts';
 import { getAlertResource } from '../diagnosis/symptoms.ts';

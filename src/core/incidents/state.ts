@@ -1,9 +1,9 @@
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getStatusView } from '../../contracts/incidents/lifecycle.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { normalizeLine } from '../../text/text.ts';
+import { getStatusView } from '../../views/incidents/lifecycle.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';

@@ -1,6 +1,6 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { truncateText } from '../../text/text.ts';
 import { getAlertLocation, isAboutKubernetes } from '../alerts/clusters.ts';
 
 /** How to locate an alarm whose metrics do not say what it is about. */

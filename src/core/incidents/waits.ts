@@ -1,10 +1,11 @@
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
-import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Remediation } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { getPullRequestUrl, isReadPlan } from '../../contracts/remediation/step.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { formatDuration } from '../../views/common/time.ts';
 import { getWatchDelay } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { toRequestFields } from '../approvals/views.ts';

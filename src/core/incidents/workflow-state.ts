@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { parseJson } from '../../contracts/common/json.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import { Instant } from '../../contracts/common/time.ts';
 import type { ReasoningNote } from '../../contracts/llm/reasoning.ts';
+import { truncateText } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
 /** Step Functions sets either field to null if the failure has none. */

@@ -1,9 +1,9 @@
 // Finds the page that a team wrote for an alert. A link or a name is exact, so neither is left to ranking.
 
 import type { Alert } from '../../contracts/alerts/alert.ts';
-import { foldTitle } from '../../contracts/common/text.ts';
 import { type DocumentRef, getAudience, isSampleDocument, sharedAudience } from '../../contracts/knowledge/document.ts';
-import { splitCamelCase } from '../../contracts/knowledge/text.ts';
+import { splitCamelCase } from '../../shared/knowledge/text.ts';
+import { foldTitle } from '../../text/text.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { listDocuments } from './documents.ts';
 import { findSection, loadChunks, type Page } from './page.ts';

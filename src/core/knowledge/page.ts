@@ -1,5 +1,5 @@
-import { foldTitle } from '../../contracts/common/text.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
+import { foldTitle } from '../../text/text.ts';
 import type { KnowledgeIndex } from '../platform/ports/knowledge.ts';
 
 /** A document or, on a page about several problems, the section about one of them. */

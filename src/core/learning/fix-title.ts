@@ -1,6 +1,6 @@
 import { undoActionId } from '../../contracts/changes/revert.ts';
-import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
-import { reportedFixActionId } from '../../contracts/incidents/fix-report.ts';
+import { recommendedActions } from '../../views/diagnosis/recommended-actions.ts';
+import { reportedFixActionId } from '../../views/incidents/fix-report.ts';
 import { containerActions } from '../actions/containers.ts';
 import { findAction } from '../actions/registry.ts';
 

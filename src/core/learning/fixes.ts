@@ -2,9 +2,8 @@ import { getAwsAction, invertChange, listChangedValues } from '../../contracts/a
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
 import { isRevertAction, revertActionIds } from '../../contracts/changes/revert.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag, simulatedClusterId, toDataset } from '../../contracts/deployment/simulation.ts';
-import { getFixNote, isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AppliedFix, Dataset, Problem } from '../../contracts/learning/episode.ts';
 import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
@@ -19,6 +18,8 @@ import {
   listOwnSteps,
   listPatches,
 } from '../../contracts/remediation/step.ts';
+import { formatAwsLocation } from '../../views/common/resource.ts';
+import { getFixNote, isReportedFix } from '../../views/incidents/fix-report.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue } from '../actions/patch.ts';

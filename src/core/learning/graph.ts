@@ -1,9 +1,9 @@
-import { reportedFixActionId } from '../../contracts/incidents/fix-report.ts';
 import type { Solution } from '../../contracts/knowledge/graph.ts';
 import type { Problem } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
 import { commandActionId } from '../../contracts/remediation/command.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
+import { reportedFixActionId } from '../../views/incidents/fix-report.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { indexes, keys, learningPartition, prefixes } from '../platform/store/keys.ts';
 import { iterateList, listItems } from '../platform/store/read.ts';

@@ -1,11 +1,12 @@
 import type { Suspect } from '../../contracts/changes/suspect.ts';
-import { toSentence } from '../../contracts/common/text.ts';
-import { compareByTime, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { compareByTime, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
+import { toSentence } from '../../text/text.ts';
+import { formatDuration } from '../../views/common/time.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Ports } from '../platform/ports/ports.ts';

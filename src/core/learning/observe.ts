@@ -1,7 +1,5 @@
 import { median, medianAbsoluteDeviation } from 'simple-statistics';
-import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import { isReportedFix } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type Episode, hasEndedSymptom, type Observation, type UsageChange } from '../../contracts/learning/episode.ts';
 import {
@@ -12,7 +10,6 @@ import {
   type Recovery,
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import { findRunner, isSuggested, isUserStep } from '../../contracts/remediation/step.ts';
 import {
   getFailureMode,
@@ -21,6 +18,9 @@ import {
   mayHaveHelped,
   type Verification,
 } from '../../contracts/remediation/verification.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { truncateText } from '../../text/text.ts';
+import { isReportedFix } from '../../views/incidents/fix-report.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
 import { mayHaveChanged } from '../execution/operations.ts';
 import { redactText } from '../platform/common/redaction.ts';

@@ -1,11 +1,11 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
-import { formatCount } from '../../contracts/common/text.ts';
 import { type AppliedFix, hasFailed } from '../../contracts/learning/episode.ts';
-import { describeSuccesses } from '../../contracts/learning/format.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
 import { commandActionId } from '../../contracts/remediation/command.ts';
 import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
+import { formatCount } from '../../text/text.ts';
+import { describeSuccesses } from '../../views/learning/format.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';

@@ -1,6 +1,5 @@
 import { mean } from 'simple-statistics';
 import * as z from 'zod';
-import { truncateText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import {
   type Episode,
@@ -10,8 +9,10 @@ import {
   type Reflection,
 } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
-import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
-import { opinionLabel } from '../../contracts/llm/opinion.ts';
+import type { Strategy } from '../../contracts/learning/strategy.ts';
+import { truncateText } from '../../text/text.ts';
+import { formatScope } from '../../views/learning/strategy.ts';
+import { opinionLabel } from '../../views/llm/opinion.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { buildIdSchema } from '../llm/structured-output.ts';
 import { loadConfiguration } from '../llm/unknown-names.ts';

@@ -1,10 +1,10 @@
 // Corrects the record of a fix whose verdict has been overturned since it was counted.
 
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { getFailureMode, type Verification } from '../../contracts/remediation/verification.ts';
+import { truncateText } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';

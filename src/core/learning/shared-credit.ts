@@ -1,10 +1,10 @@
 // If two plans were needed to end an incident, both get credit.
 
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { mayHaveHelped } from '../../contracts/remediation/verification.ts';
+import { truncateText } from '../../text/text.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';

@@ -1,5 +1,4 @@
 import type { Instant } from '../../contracts/common/time.ts';
-import { attemptLabels } from '../../contracts/incidents/lifecycle.ts';
 import { type Episode, hasEndedSymptom, hasFailed, hasWorked, type Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import {
@@ -11,6 +10,7 @@ import {
   type WeightChange,
   type Weights,
 } from '../../contracts/learning/strategy.ts';
+import { attemptLabels } from '../../views/incidents/lifecycle.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { addWeights, isProvenReliable } from './estimate.ts';
 

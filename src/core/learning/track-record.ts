@@ -1,10 +1,11 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
-import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
-import { findReason, historyReasons, planReasons } from '../../contracts/remediation/approval-reasons.ts';
+import type { Strategy } from '../../contracts/learning/strategy.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
+import { formatScope } from '../../views/learning/strategy.ts';
+import { findReason, historyReasons, planReasons } from '../../views/remediation/approval-reasons.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { decide } from '../policy/decide.ts';

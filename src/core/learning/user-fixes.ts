@@ -1,12 +1,12 @@
 // Finds what users did about earlier incidents like this one.
 
-import { truncateText } from '../../contracts/common/text.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
-import { getFixNote, undiagnosedCause } from '../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { StrategyUse } from '../../contracts/learning/strategy.ts';
 import type { RecalledFix, UserFix } from '../../contracts/learning/user-fix.ts';
+import { truncateText } from '../../text/text.ts';
+import { getFixNote, undiagnosedCause } from '../../views/incidents/fix-report.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { SettingName, SettingValue } from '../../contracts/config/settings.ts';
 import { connectionTestId, type LlmCall, type LlmFailure, type LlmTier } from '../../contracts/llm/call.ts';
+import { addPeriod } from '../../text/text.ts';
 import type { Settings } from '../platform/ports/configuration.ts';
 import { callLlm, type LlmPorts, loadContext, makeCall, rejectReply } from './client.ts';
 import { describeMissingPrice, loadPrices } from './prices.ts';

@@ -1,7 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { insertDefaultPrompt, type LlmSettings } from '../../contracts/config/llm.ts';
-import { parseModelList } from '../../contracts/llm/bedrock-model.ts';
 import {
   type LlmCall,
   type LlmCharge,
@@ -10,9 +9,10 @@ import {
   type LlmTask,
   notConfigured,
   type PromptName,
-  refusalHint,
 } from '../../contracts/llm/call.ts';
-import { isRecording } from '../../contracts/llm/recording.ts';
+import { parseModelList } from '../../shared/llm/bedrock-model.ts';
+import { isRecording } from '../../shared/llm/recording.ts';
+import { refusalHint } from '../../views/llm/call.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import type { ChatMessage, Completion, CompletionRequest, FailedCompletion } from '../platform/ports/llm.ts';
 import type { Ports } from '../platform/ports/ports.ts';

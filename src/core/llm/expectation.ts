@@ -1,11 +1,11 @@
 // Judges the answer to a recorded incident whose cause is known.
 
 import * as z from 'zod';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { listCalls } from '../../contracts/remediation/sequence.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 
 const ObjectName = z.string().regex(/^[A-Z]\w+\/[a-z0-9.-]+$/, 'must be KIND/NAME');
 const Pattern = z.string().transform((source) => compileTrustedPattern(source, 'im'));

@@ -10,7 +10,7 @@ import type {
   LlmHealth,
   Refusal,
 } from '../../contracts/llm/call.ts';
-import { isRecording } from '../../contracts/llm/recording.ts';
+import { isRecording } from '../../shared/llm/recording.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';

@@ -1,13 +1,13 @@
 // Tells a model what became of the plans of an incident, whichever task it is asked for.
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
-import { addPeriod, truncateMiddle, truncateText } from '../../contracts/common/text.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
-import { getPlanLabel, stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import { compareOperations, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import type { VerificationView } from '../../contracts/remediation/verification.ts';
+import { addPeriod, truncateMiddle, truncateText } from '../../text/text.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { getPlanLabel, stepLabels } from '../../views/incidents/lifecycle.ts';
 import { maskText } from '../platform/common/masking.ts';
 
 /** The records that say what became of an incident's plans. */

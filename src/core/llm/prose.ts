@@ -2,8 +2,8 @@
 // from it. A command can only be a step of a plan, where it is judged, rated and verified.
 
 import { mapChildren } from '../../contracts/common/json.ts';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { LlmTask } from '../../contracts/llm/call.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
 import type { ProgramCall } from '../policy/command-guard/patterns.ts';

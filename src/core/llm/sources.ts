@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
-import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
+import { truncateText } from '../../text/text.ts';
+import { formatWithDiff } from '../../views/diagnosis/evidence.ts';
+import { formatWithResource } from '../../views/diagnosis/observation.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';

@@ -1,7 +1,7 @@
 import Mustache from 'mustache';
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
+import { truncateText } from '../../text/text.ts';
 import { parseUntrustedJson } from '../platform/common/parse-json.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { Completion } from '../platform/ports/llm.ts';

@@ -1,7 +1,8 @@
 // Records what a model sends to an MCP server. LLM functions cannot write an incident's audit log, so they store an
 // outbox row before each call, and `deliver-outbox` appends the entry.
-import { normalizeLine } from '../../contracts/common/text.ts';
+
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';

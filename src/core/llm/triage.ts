@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { TriageSettings } from '../../contracts/config/settings.ts';
 import { type Diagnosis, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Incident, Triage } from '../../contracts/incidents/incident.ts';
 import type { InvestigationResult } from '../../contracts/llm/investigation.ts';
 import { LlmTriage, type LlmTriageResult } from '../../contracts/llm/reasoning.ts';
+import { truncateText } from '../../text/text.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { callLlm, type LlmPorts } from './client.ts';
 import { sanitizeReply } from './investigation/validate.ts';

@@ -1,11 +1,11 @@
 import { type MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
-import { describeHeader } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
-import { type AnyRequest, toBallot } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
+import { type AnyRequest, toBallot } from '../../shared/remediation/request.ts';
+import { describeHeader } from '../../views/incidents/header.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';

@@ -1,14 +1,16 @@
 // What a message says, whether it is an email or goes to a channel.
 
 import type { Instant } from '../../contracts/common/time.ts';
-import { type Change, type Entry, toEntries } from '../../contracts/decision/section.ts';
-import { formatStep } from '../../contracts/decision/steps.ts';
-import type { DecisionView } from '../../contracts/decision/view.ts';
-import { formatNow, type Header, hasNow, listWhyLines } from '../../contracts/incidents/header.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type IncidentOverview, listProgressSections } from '../../contracts/incidents/overview.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
+import { type Change, type Entry, toEntries } from '../../views/decision/section.ts';
+import { formatStep } from '../../views/decision/steps.ts';
+import type { DecisionView } from '../../views/decision/view.ts';
+import { formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
+import { listProgressSections } from '../../views/incidents/overview.ts';
 
 /** The body of a message, in the order in which it is shown. All text is untrusted, and not yet sanitized. */
 export interface MessageContent {

@@ -1,7 +1,7 @@
 import escapeHtml from 'escape-html';
-import { formatCount } from '../../contracts/common/text.ts';
-import { type Change, type Entry, formatLabel } from '../../contracts/decision/section.ts';
-import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
+import { formatCount } from '../../text/text.ts';
+import { type Change, type Entry, formatLabel } from '../../views/decision/section.ts';
+import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import type { MessageContent } from './content.ts';
 import { sanitize, sanitizeLong } from './sanitize.ts';
 

@@ -1,13 +1,16 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import { toSentence, truncateText } from '../../contracts/common/text.ts';
-import { formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import type { IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
-import { formatFixTitle, formatRequestHeading } from '../../contracts/decision/request.ts';
-import { type PlanContext, toEntries } from '../../contracts/decision/section.ts';
-import { describeDecision } from '../../contracts/decision/view.ts';
-import { formatContext, type Header } from '../../contracts/incidents/header.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getEventHeading, type IncidentOverview, listExternalLinks } from '../../contracts/incidents/overview.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
+import { toSentence, truncateText } from '../../text/text.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { formatFixTitle, formatRequestHeading } from '../../views/decision/request.ts';
+import { type PlanContext, toEntries } from '../../views/decision/section.ts';
+import { describeDecision } from '../../views/decision/view.ts';
+import { formatContext } from '../../views/incidents/header.ts';
+import { getEventHeading, listExternalLinks } from '../../views/incidents/overview.ts';
 import { describeIncidentMessage, describeRequestMessage } from './content.ts';
 import {
   type EmailBlock,

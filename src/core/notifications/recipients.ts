@@ -1,8 +1,8 @@
 import type { User } from '../../contracts/auth/user.ts';
 import type { Decision } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
 import { findFailedStep } from '../../contracts/user-steps/report.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { coversPlan } from '../platform/access/tenancy/plans.ts';

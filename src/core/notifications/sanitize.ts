@@ -1,4 +1,4 @@
-import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
+import { sanitizeLine, truncateText } from '../../text/text.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
 /** The length at which `sanitizeLong` cuts a text. */

@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { readLinkKey, signApprovalLink } from '../approvals/link.ts';
 import {
   buildNotificationUpdate,

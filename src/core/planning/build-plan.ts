@@ -1,11 +1,7 @@
-import { labelField } from '../../contracts/changes/field-label.ts';
 import { hasRawParams, isRevertAction } from '../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { Json } from '../../contracts/common/json.ts';
-import { nameResource } from '../../contracts/common/resource.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
-import { simulationNote } from '../../contracts/deployment/simulation.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { commandActionId } from '../../contracts/remediation/command.ts';
@@ -26,6 +22,10 @@ import {
   type ValueSource,
   type ValueSources,
 } from '../../contracts/remediation/value-source.ts';
+import { truncateText } from '../../text/text.ts';
+import { labelField } from '../../views/changes/field-label.ts';
+import { nameResource } from '../../views/common/resource.ts';
+import { simulationNote } from '../../views/deployment/simulation.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, StepDraft, Write } from '../actions/action.ts';
 import { draftAction } from '../actions/draft.ts';
 import { findTarget } from '../actions/edit.ts';

@@ -1,5 +1,5 @@
-import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Risk } from '../../contracts/remediation/plan.ts';
+import { recommendedActions } from '../../views/diagnosis/recommended-actions.ts';
 import { findAction } from '../actions/registry.ts';
 import { awsCauses, awsCausesVersion } from '../diagnosis/causes/aws/registry.ts';
 import type { Cause } from '../diagnosis/causes/cause.ts';

@@ -1,11 +1,11 @@
 import { undoActionId } from '../../contracts/changes/revert.ts';
-import { formatResource } from '../../contracts/common/resource.ts';
-import { findCeiling } from '../../contracts/config/ceilings.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
-import { findProtection, type Protection } from '../../contracts/kubernetes/protection.ts';
-import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { isUserStep, leaveToUser, type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
+import { findCeiling } from '../../shared/config/ceilings.ts';
+import { findProtection, type Protection } from '../../shared/kubernetes/protection.ts';
+import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { actions, findAction } from '../actions/registry.ts';
 import { assessRisk } from '../actions/risk.ts';
 import type { Effect } from '../actions/safety/effects/effects.ts';

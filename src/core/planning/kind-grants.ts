@@ -1,13 +1,13 @@
 // Grants that name a kind, such as `clusters.postgresql.cnpg.io`, instead of an action group.
 
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { compileTrustedPattern } from '../../contracts/common/text.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
 import { knownTypes } from '../../contracts/kubernetes/any-kind.ts';
 import { kinds, parseGroup } from '../../contracts/kubernetes/core.ts';
-import { listKindsDeletedWith } from '../../contracts/kubernetes/dependents.ts';
-import { protectedKinds } from '../../contracts/kubernetes/protection.ts';
+import { listKindsDeletedWith } from '../../shared/kubernetes/dependents.ts';
+import { protectedKinds } from '../../shared/kubernetes/protection.ts';
+import { compileTrustedPattern } from '../../text/text.ts';
 
 const matchAny = (types: readonly { group: string; plural: string }[]): string =>
   `^(${types.map((type) => formatGrantName(type).replaceAll('.', '[.]')).join('|')})$`;

@@ -8,7 +8,6 @@ import {
   type QueryResult,
   type RecordedQuery,
 } from '../../contracts/diagnosis/cluster-state.ts';
-import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, type Kind } from '../../contracts/kubernetes/core.ts';
@@ -16,6 +15,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { deleteActionId } from '../../contracts/remediation/sequence.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
+import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { listRules } from '../actions/action.ts';
 import { dependentKinds } from '../actions/objects/deletion.ts';
 import { listCallParts } from '../actions/registry.ts';

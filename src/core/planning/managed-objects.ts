@@ -2,7 +2,6 @@ import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
 import { hasPlaceholder } from '../../contracts/common/placeholders.ts';
 import { formatKind } from '../../contracts/common/resource.ts';
-import { capitalize } from '../../contracts/common/text.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -14,6 +13,7 @@ import {
   type PlanStep,
   targetsCluster,
 } from '../../contracts/remediation/step.ts';
+import { capitalize } from '../../text/text.ts';
 import type { Write } from '../actions/action.ts';
 import { buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { applyChanges } from '../actions/patch.ts';

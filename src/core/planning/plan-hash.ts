@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import canonicalize from 'canonicalize';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { summarizeSafety } from '../../contracts/remediation/safety.ts';
+import { summarizeSafety } from '../../views/remediation/safety.ts';
 
 /**
  * Computes the hash that an approval is bound to: hex SHA-256 of the canonical JSON (RFC 8785) of the fields that

@@ -1,11 +1,11 @@
-import { joinSentences } from '../../contracts/common/text.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ActionCall, Plan, SourcedCall } from '../../contracts/remediation/plan.ts';
 import { getOrigin } from '../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
-import { summarizeSafety } from '../../contracts/remediation/safety.ts';
 import { attributeValues } from '../../contracts/remediation/value-source.ts';
+import { joinSentences } from '../../text/text.ts';
+import { summarizeSafety } from '../../views/remediation/safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { buildPlan } from './build-plan.ts';

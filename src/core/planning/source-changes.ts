@@ -2,7 +2,7 @@ import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
 import { listCredentials } from '../actions/credentials.ts';
 import { listPlaceholders, maskObject } from '../actions/masked-text.ts';
 import { diffValues, diffWhole } from '../platform/common/diff.ts';

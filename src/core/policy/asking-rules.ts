@@ -1,11 +1,6 @@
 // A rule that asks always asks. Like an explicit deny in IAM, it holds wherever it is in the order.
-import {
-  alwaysAsks,
-  isAutomatic,
-  listConditions,
-  type Policy,
-  type PolicyCondition,
-} from '../../contracts/remediation/policy.ts';
+import { alwaysAsks, isAutomatic, type Policy, type PolicyCondition } from '../../contracts/remediation/policy.ts';
+import { listConditions } from '../../views/remediation/policy.ts';
 import { matchesCondition } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { listReadings } from './readings.ts';

@@ -1,8 +1,8 @@
 import type { Resource } from '../../contracts/common/resource.ts';
-import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type Declarations, findDeclaration } from '../../contracts/config/declarations.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { toSentence } from '../../text/text.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { applyAutonomy, getMode } from './autonomy.ts';
 import { applyBandOverride, evaluatePolicy } from './evaluate.ts';

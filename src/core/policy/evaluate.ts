@@ -1,16 +1,16 @@
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { findReason, planReasons } from '../../contracts/remediation/approval-reasons.ts';
-import { mayBeIrreversible } from '../../contracts/remediation/irreversible-actions.ts';
 import {
   type BandFlags,
   isAutomatic,
-  listConditions,
   type Policy,
   type PolicyCondition,
   type PolicyDecision,
   type SettingRef,
 } from '../../contracts/remediation/policy.ts';
+import { mayBeIrreversible } from '../../shared/remediation/irreversible-actions.ts';
+import { findReason, planReasons } from '../../views/remediation/approval-reasons.ts';
+import { listConditions } from '../../views/remediation/policy.ts';
 import { describeAskingRule, findAskingRule } from './asking-rules.ts';
 import { matchesCondition, matchesWithoutChosenFacts } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';

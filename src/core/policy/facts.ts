@@ -1,6 +1,6 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
-import { formatAwsLocation, Resource } from '../../contracts/common/resource.ts';
+import { Resource } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag, simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import {
@@ -14,6 +14,7 @@ import {
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
 import { hasRollback, isIrreversible, isSuggested } from '../../contracts/remediation/step.ts';
+import { formatAwsLocation } from '../../views/common/resource.ts';
 import { listCodeChanges } from '../actions/safety/effects/code-changes.ts';
 import { listEffects } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';

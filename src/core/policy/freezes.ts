@@ -1,6 +1,7 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { toLocalTime } from '../../contracts/common/time-zone.ts';
-import { describeFreezeTimes, type Freeze, type Policy } from '../../contracts/remediation/policy.ts';
+import type { Freeze, Policy } from '../../contracts/remediation/policy.ts';
+import { describeFreezeTimes } from '../../views/remediation/policy.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';

@@ -1,7 +1,7 @@
 import { type Alert, Severity } from '../../contracts/alerts/alert.ts';
-import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { findReason, incidentReasons } from '../../contracts/remediation/approval-reasons.ts';
+import { truncateText } from '../../text/text.ts';
+import { findReason, incidentReasons } from '../../views/remediation/approval-reasons.ts';
 import { applyAutonomy } from './autonomy.ts';
 import { evaluatePolicy } from './evaluate.ts';
 import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';

@@ -1,7 +1,8 @@
 import { Severity } from '../../contracts/alerts/alert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { listDependencies, listProbes, type Service, type ServiceManifest } from '../../contracts/probes/manifest.ts';
-import { formatProbeKind, type Issue, type ProbeResult, type ServiceResult } from '../../contracts/probes/report.ts';
+import type { Issue, ProbeResult, ServiceResult } from '../../contracts/probes/report.ts';
+import { formatProbeKind } from '../../views/probes/report.ts';
 import { confidences } from '../diagnosis/causes/confidence.ts';
 import { type ProbeCause, type ProbeCauseId, probeCauses } from '../diagnosis/causes/services/causes.ts';
 import type { Component, Edge } from '../diagnosis/graph/component.ts';

@@ -3,8 +3,8 @@ import * as z from 'zod';
 // A use of `z.core` would put all of zod's translations into the bundle.
 import { toDotPath } from 'zod/v4/core';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import { listDependencies, listProbes, ServiceManifest } from '../../contracts/probes/manifest.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 
 /** Values for the variables of a manifest or Compose file. */

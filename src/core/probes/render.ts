@@ -1,13 +1,7 @@
 import escapeHtml from 'escape-html';
 import Mustache from 'mustache';
-import {
-  formatFix,
-  formatProbeKind,
-  formatSummary,
-  listIssueFacts,
-  type ProbeReport,
-  ProbeStatus,
-} from '../../contracts/probes/report.ts';
+import { type ProbeReport, ProbeStatus } from '../../contracts/probes/report.ts';
+import { formatFix, formatProbeKind, formatSummary, listIssueFacts } from '../../views/probes/report.ts';
 import type { ProbeRun } from './run-probes.ts';
 
 const style = `

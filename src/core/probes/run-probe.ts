@@ -1,11 +1,11 @@
-import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, PostponedError, toMendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
-import { normalizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
+import { CredentialMask } from '../../shared/common/credential-mask.ts';
+import { normalizeLine, sanitizeText, truncateText } from '../../text/text.ts';
 import { classifyError } from '../diagnosis/causes/services/causes.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { toServiceName } from '../platform/common/service-names.ts';

@@ -1,9 +1,9 @@
 import type { PodSummary, ReportSummary } from '../../contracts/api/diagnoses.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Report } from '../../contracts/diagnosis/report.ts';
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import {
   assertAlertsLocated,
   collectForAlerts,

@@ -3,13 +3,13 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { getHost } from '../../contracts/remediation/description.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
-import { toBallot } from '../../contracts/remediation/request.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
 import { type AccessScope, getCallerScope } from '../../contracts/tenancy/project.ts';
+import { toBallot } from '../../shared/remediation/request.ts';
+import { getHost } from '../../views/remediation/description.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import {

@@ -1,5 +1,5 @@
-import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { toApprovalDetails } from '../../views/api/approvals.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import { summarizeApprovals, toRequestFields } from '../approvals/views.ts';
 import { omitObjectedCommands } from '../incidents/approval-details.ts';

@@ -1,8 +1,8 @@
 import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
-import { normalizeLine, normalizeText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { statusViews } from '../../contracts/incidents/lifecycle.ts';
+import { normalizeLine, normalizeText } from '../../text/text.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';

@@ -1,8 +1,8 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
+import { containsWords } from '../../views/incidents/filter.ts';
 import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
 import { signBandOverride } from '../approvals/band-override.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';

@@ -1,13 +1,13 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { getUserTask } from '../../contracts/decision/request.ts';
-import { withholdCommands } from '../../contracts/decision/steps.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
-import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Decision } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { getUserTask } from '../../views/decision/request.ts';
+import { withholdCommands } from '../../views/decision/steps.ts';
+import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import {
   type ApprovalLink,

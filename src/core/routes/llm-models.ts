@@ -1,4 +1,5 @@
-import { describeTestCall, LlmTier } from '../../contracts/llm/call.ts';
+import { LlmTier } from '../../contracts/llm/call.ts';
+import { describeTestCall } from '../../views/llm/call.ts';
 import { checkTier } from '../llm/check.ts';
 import { defineHandlers, ok } from './handler.ts';
 

@@ -2,7 +2,7 @@ import { AlertSource } from '../../contracts/alerts/alert.ts';
 import type { SnsMessage } from '../../contracts/alerts/sns.ts';
 import type { DeliveryResponse } from '../../contracts/api/webhooks.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
+import { truncateText } from '../../text/text.ts';
 import { parseSnsMessage, verifyWebhookSecret } from '../alerts/authenticate.ts';
 import { decompressBody } from '../alerts/decompress.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';

@@ -3,8 +3,8 @@
 import type { AbbreviatedParam } from '../../contracts/api/routes/route.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatIncidentTitle } from '../../views/incidents/overview.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import { canManage } from '../platform/access/auth/tokens.ts';
 import type { Key, Store } from '../platform/ports/storage.ts';

@@ -1,8 +1,8 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ServiceFixRequest } from '../../contracts/probes/review.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { normalizeLine } from '../../text/text.ts';
 import { buildPlannedIncident } from '../incidents/planned-incident.ts';
 import { openRemediation } from '../incidents/proposals/open-remediation.ts';
 import { draftFixProposal } from '../incidents/proposals/service-fix.ts';

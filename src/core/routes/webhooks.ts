@@ -1,4 +1,4 @@
-import { buildTestAlert } from '../../contracts/setup/test-alert.ts';
+import { buildTestAlert } from '../../views/setup/test-alert.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
 import {

@@ -1,7 +1,7 @@
 // What a team has to connect before Mendgate can take a real incident from its alert to a verified fix.
 import type { Checklist, ChecklistItem, SetupStep } from '../../contracts/api/setup.ts';
-import { addPeriod, formatCount, joinSentences, normalizeLine } from '../../contracts/common/text.ts';
-import { type KnownSite, setupSteps } from '../../contracts/setup/steps.ts';
+import { addPeriod, formatCount, joinSentences, normalizeLine } from '../../text/text.ts';
+import { type KnownSite, setupSteps } from '../../views/setup/steps.ts';
 
 /** What a tenant has connected. The simulated cluster and its alerts meet no requirement. */
 export interface SetupFacts {

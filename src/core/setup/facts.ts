@@ -1,7 +1,7 @@
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { Incident } from '../../contracts/incidents/incident.ts';
-import { isTestIncident } from '../../contracts/setup/test-alert.ts';
+import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { listChannels } from '../notifications/channels/channels.ts';
 import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';

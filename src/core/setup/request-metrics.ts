@@ -1,6 +1,6 @@
 // Asks a tenant's evidence sources whether they have the metrics by which a fix is verified.
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../contracts/common/text.ts';
+import { truncateText } from '../../text/text.ts';
 import { listStoredSources } from '../platform/access/evidence-sources/stored.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { EvidenceClient } from '../platform/ports/evidence-sources.ts';

@@ -1,11 +1,12 @@
 // Reads from the records of a test alert's incident which parts of its way have worked.
 
 import type { TestAlertCheck, TestAlertProgress } from '../../contracts/api/setup.ts';
-import { type Channel, formatRouting } from '../../contracts/channels/channel.ts';
+import type { Channel } from '../../contracts/channels/channel.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
-import { isTestIncident } from '../../contracts/setup/test-alert.ts';
+import { formatRouting } from '../../views/channels/channel.ts';
+import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { deriveIncidentId } from '../alerts/incoming.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { listChannels, loadHealth } from '../notifications/channels/channels.ts';

@@ -1,6 +1,6 @@
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { emptyReasoning, type Reasoning } from '../../contracts/llm/reasoning.ts';
+import { addPeriod } from '../../text/text.ts';
 import { type AnswerPorts, readAnswer } from '../incidents/answers/read.ts';
 import { applyReview, buildReviewRequest } from '../incidents/answers/review.ts';
 import { ConversationInput } from '../incidents/llm-state.ts';

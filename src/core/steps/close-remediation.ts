@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { addPeriod } from '../../contracts/common/text.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { addPeriod } from '../../text/text.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { type Continuation, listRemainingChanges } from '../execution/run-steps.ts';
 import { buildRunbookFallback } from '../incidents/fallback.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { NotSentError } from '../../contracts/common/errors.ts';
-import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { formatAwsLocation } from '../../views/common/resource.ts';
 import { collectInTurn } from '../incidents/collect/aws-queue.ts';
 import { readEvidence } from '../incidents/collect/examine.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';

@@ -2,7 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { InvestigationResult } from '../../contracts/llm/investigation.ts';
-import { hasModelFor } from '../../contracts/llm/recording.ts';
+import { hasModelFor } from '../../shared/llm/recording.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { ConversationInput, type ConversationState, canInvestigate } from '../incidents/llm-state.ts';
 import { loadBackground } from '../incidents/proposals/background.ts';

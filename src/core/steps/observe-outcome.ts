@@ -1,6 +1,6 @@
 import { compareByTime } from '../../contracts/common/time.ts';
-import { isRecordingOf } from '../../contracts/llm/recording.ts';
 import { isReadPlan } from '../../contracts/remediation/step.ts';
+import { isRecordingOf } from '../../shared/llm/recording.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';

@@ -1,8 +1,8 @@
-import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type Confirmation, getAnswer, type Remediation } from '../../contracts/remediation/remediation.ts';
-import { type AnyRequest, type Ballot, toBallot } from '../../contracts/remediation/request.ts';
-import { formatSchedule } from '../../contracts/remediation/timing.ts';
+import { type AnyRequest, type Ballot, toBallot } from '../../shared/remediation/request.ts';
+import { addPeriod } from '../../text/text.ts';
+import { formatSchedule } from '../../views/remediation/timing.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { buildFollowUps, getWaitSeconds, getWatchDelay, planDeadlines } from '../approvals/follow-ups.ts';
 import { acknowledgeRequest } from '../approvals/outbox.ts';

@@ -1,6 +1,6 @@
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { draftRevision } from '../incidents/proposals/edit.ts';

@@ -2,7 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
-import { formatSchedule } from '../../contracts/remediation/timing.ts';
+import { formatSchedule } from '../../views/remediation/timing.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId, isOpen } from '../approvals/requests.ts';

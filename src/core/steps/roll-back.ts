@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { addPeriod, toSentence, truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
+import { addPeriod, toSentence, truncateText } from '../../text/text.ts';
 import { acceptAuthorizations } from '../execution/acceptance.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';

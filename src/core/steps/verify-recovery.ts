@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../contracts/config/settings.ts';
-import { describeStopRequest } from '../../contracts/incidents/control.ts';
 import { isHealthyAgain, type Remediation, type StopRequest } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, isVerdictWatched, type Verification } from '../../contracts/remediation/verification.ts';
+import { describeStopRequest } from '../../views/incidents/control.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { sendRequestsBetweenChecks } from '../execution/verification/readers/own-requests.ts';
 import {

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { RequestBase } from '../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
 import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';

@@ -1,8 +1,10 @@
 import type { TemporaryChangeCommand } from '../../contracts/api/temporary-changes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
-import { addSeconds, formatUtcMinute, toInstant } from '../../contracts/common/time.ts';
-import { describeEnd, type TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
+import { addSeconds, toInstant } from '../../contracts/common/time.ts';
+import type { TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { describeEnd } from '../../views/remediation/temporary-change.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';

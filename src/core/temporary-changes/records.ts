@@ -1,7 +1,8 @@
 // Loads and changes the records. They are in the partition of their incident, and so share its project and its erasure.
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
-import { describeEnd, type TemporaryChange, type TemporaryEnd } from '../../contracts/remediation/temporary-change.ts';
+import type { TemporaryChange, TemporaryEnd } from '../../contracts/remediation/temporary-change.ts';
+import { describeEnd } from '../../views/remediation/temporary-change.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { listItems } from '../platform/store/read.ts';

@@ -1,7 +1,9 @@
-import { formatResource } from '../../contracts/common/resource.ts';
-import { addSeconds, formatUtcMinute, type Instant } from '../../contracts/common/time.ts';
-import { describeFields, describeReason, type TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import type { TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { describeFields, describeReason } from '../../views/remediation/temporary-change.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';

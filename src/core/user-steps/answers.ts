@@ -3,12 +3,12 @@
 import type { DecisionResponse, ReportRequest, TakeRequest } from '../../contracts/api/approvals.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { toBallot } from '../../contracts/remediation/request.ts';
 import { findFailedStep, type UserReport } from '../../contracts/user-steps/report.ts';
 import { listUnacknowledged, type UserStepRequest } from '../../contracts/user-steps/request.ts';
-import { listStepReports } from '../../contracts/user-steps/status-line.ts';
+import { toBallot } from '../../shared/remediation/request.ts';
+import { truncateMiddle } from '../../text/text.ts';
+import { listStepReports } from '../../views/user-steps/status-line.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { cleanRemark } from '../approvals/comments.ts';
 import { assertDecidable } from '../approvals/decisions.ts';

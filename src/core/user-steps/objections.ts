@@ -1,7 +1,7 @@
-import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { UserStepRequest } from '../../contracts/user-steps/request.ts';
+import { toSentence } from '../../text/text.ts';
 import { loadRoster } from '../approvals/quorum.ts';
 import type { RemediationContext } from '../incidents/remediation.ts';
 import { decideAgain } from '../learning/track-record.ts';

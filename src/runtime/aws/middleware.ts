@@ -2,7 +2,7 @@ import { injectLambdaContext } from '@aws-lambda-powertools/logger/middleware';
 import middy from '@middy/core';
 import type * as z from 'zod';
 import { formatIssues, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { keepActiveEvent } from '../../contracts/deployment/keep-active.ts';
+import { keepActiveEvent } from '../../shared/deployment/keep-active.ts';
 import { logFailure } from '../telemetry/logger.ts';
 import { logger, telemetry } from './telemetry.ts';
 

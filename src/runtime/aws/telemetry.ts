@@ -1,6 +1,6 @@
 import { Logger } from '@aws-lambda-powertools/logger';
 import { Metrics, MetricUnit } from '@aws-lambda-powertools/metrics';
-import { type MetricName, metricCatalog, serviceName } from '../../contracts/deployment/metrics.ts';
+import { type MetricName, metricCatalog, serviceName } from '../../shared/deployment/metrics.ts';
 import { createLog } from '../telemetry/logger.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 

@@ -1,10 +1,10 @@
 import type { AwsAccess } from '../../adapters/aws-resources/accounts.ts';
 import { addEvidencePermissions, EvidenceArn } from '../../adapters/evidence/permissions.ts';
 import { AwsActionId } from '../../contracts/aws/changes.ts';
-import { buildReaderPolicy, defaultLogGroups, type IamPolicy } from '../../contracts/aws/permissions.ts';
 import { AwsRegion } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Aws } from '../../core/platform/ports/aws.ts';
+import { buildReaderPolicy, defaultLogGroups, type IamPolicy } from '../../shared/aws/permissions.ts';
 import { locateDocs } from './docs.ts';
 
 /** The `--aws-*` options of `mendgate start`. */

@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join, normalize, sep } from 'node:path';
-import type { Client } from '../../contracts/api/client.ts';
 import type { RouteIdInGroup } from '../../contracts/api/routes/registry.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import {
@@ -14,6 +13,7 @@ import {
   type UploadedFile,
   uploadPartBytes,
 } from '../../contracts/knowledge/ingestion.ts';
+import type { Client } from '../../shared/api/client.ts';
 
 /** The knowledge API, over HTTP or in this process. */
 export interface KnowledgeClient extends Client<RouteIdInGroup<'knowledge'>> {

@@ -10,7 +10,6 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
@@ -35,6 +34,7 @@ import { createEvidenceRedactor } from '../../core/platform/common/evidence-reda
 import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common/secrets/own-patterns.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import { loadCommandInspector } from '../../core/policy/command-guard/inspector.ts';
+import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import { type ReplayedVerdict, readIncidentSnapshot, replayVerdict } from './incident-snapshot.ts';

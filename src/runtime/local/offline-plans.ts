@@ -1,12 +1,11 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { toSentence } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { type Diagnosis, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import { describeInput, type Plan } from '../../contracts/remediation/plan.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { createClusterState } from '../../core/evidence/state/cluster-state.ts';
 import { buildPlan } from '../../core/planning/build-plan.ts';
@@ -20,6 +19,8 @@ import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import { hashJson } from '../../core/platform/store/hash.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
+import { toSentence } from '../../text/text.ts';
+import { describeInput } from '../../views/remediation/plan.ts';
 
 /** A plan whose steps the reader runs, because there is no server. `rank` is that of its finding. */
 interface OfflinePlan {

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Channel } from '../../contracts/channels/channel.ts';
 import type { SlackApp } from '../../contracts/channels/slack.ts';
-import { normalizeLine } from '../../contracts/common/text.ts';
 import { loadHealth, updateHealth } from '../../core/notifications/channels/channels.ts';
 import { handleSlackInteraction } from '../../core/notifications/channels/slack-clicks.ts';
 import { handleSlackEvent } from '../../core/notifications/channels/slack-questions.ts';
@@ -10,6 +9,7 @@ import type { Ports } from '../../core/platform/ports/ports.ts';
 import { indexes } from '../../core/platform/store/keys.ts';
 import { iterateList } from '../../core/platform/store/read.ts';
 import { schemas } from '../../core/platform/store/schemas.ts';
+import { normalizeLine } from '../../text/text.ts';
 
 type Envelope = { ack(): Promise<void>; body: unknown };
 

@@ -1,8 +1,9 @@
 import { loadSnapshot } from '../../adapters/snapshot/reader.ts';
 import { signalFiles } from '../../adapters/snapshot/signals.ts';
-import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import type { ChangeReport } from '../../contracts/changes/report.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { runSingleQuery } from '../../core/diagnosis/collect/run-queries.ts';
+import { buildChangeReport, toChangeView } from '../../views/changes/report.ts';
 import { loadConfig } from './offline-diagnosis.ts';
 
 /**

@@ -1,31 +1,22 @@
-import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
-import { formatClock, getHostTimeZone, localizeTimes } from '../../contracts/common/time-zone.ts';
-import { getUserTask, userStepHeadings } from '../../contracts/decision/request.ts';
-import { formatEntry, type PlanContext, type Readers } from '../../contracts/decision/section.ts';
-import { formatStep } from '../../contracts/decision/steps.ts';
-import { describeDecision } from '../../contracts/decision/view.ts';
+import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import {
-  describeHeader,
-  formatContext,
-  formatNow,
-  type Header,
-  hasNow,
-  listWhyLines,
-} from '../../contracts/incidents/header.ts';
-import {
-  type IncidentOverview,
-  listProgressSections,
-  shortenIncidentId,
-  withCommandPrefix,
-} from '../../contracts/incidents/overview.ts';
-import { safetyLevelLabels } from '../../contracts/remediation/safety.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import { loadApprovalWithHeader } from '../../core/incidents/approval-details.ts';
 import { loadOverview } from '../../core/incidents/details.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { loadItem } from '../../core/platform/store/read.ts';
 import { anyRequest, schemas } from '../../core/platform/store/schemas.ts';
+import { sanitizeLine, sanitizeText } from '../../text/text.ts';
+import { formatClock, localizeTimes } from '../../views/common/time-zone.ts';
+import { getUserTask, userStepHeadings } from '../../views/decision/request.ts';
+import { formatEntry, type PlanContext, type Readers } from '../../views/decision/section.ts';
+import { formatStep } from '../../views/decision/steps.ts';
+import { describeDecision } from '../../views/decision/view.ts';
+import { describeHeader, formatContext, formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
+import { listProgressSections, shortenIncidentId, withCommandPrefix } from '../../views/incidents/overview.ts';
+import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 
 /** What is printed below an event: the plan of a request, or the overview of an incident that has ended. */
 interface EventDetails {

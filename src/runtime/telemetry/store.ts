@@ -1,6 +1,5 @@
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import type { AnyRequest } from '../../contracts/remediation/request.ts';
 import type { SignedHeadRecord } from '../../contracts/store/items.ts';
 import { loadBacklog } from '../../core/incidents/backlog.ts';
 import { listTenants } from '../../core/platform/access/tenancy/tenants.ts';
@@ -10,6 +9,7 @@ import { indexes } from '../../core/platform/store/keys.ts';
 import { iterateIndex } from '../../core/platform/store/read.ts';
 import { anyRequest, parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { isKillSwitchOn } from '../../core/policy/kill-switch.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { logFailure } from './logger.ts';
 import type { Telemetry } from './telemetry.ts';
 

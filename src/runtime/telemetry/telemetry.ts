@@ -1,5 +1,5 @@
-import type { MetricLabels, MetricName } from '../../contracts/deployment/metrics.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
+import type { MetricLabels, MetricName } from '../../shared/deployment/metrics.ts';
 import { type Log, toLogContext, withLogContext } from './logger.ts';
 
 /** Where metrics and logs go: Prometheus and pino in local mode, and Powertools on AWS. Neither method throws. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
-import { buildConsoleHeaders } from '../../../src/contracts/deployment/console.ts';
+import { buildConsoleHeaders } from '../../../src/shared/deployment/console.ts';
 import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { setUpBrowser, tryOperation } from './browser.ts';
 

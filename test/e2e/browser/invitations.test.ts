@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { apiDocsPathPattern, buildConsoleHeaders, isConsolePath } from '../../../src/contracts/deployment/console.ts';
 import { addUser } from '../../../src/core/platform/access/auth/users.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
+import { apiDocsPathPattern, buildConsoleHeaders, isConsolePath } from '../../../src/shared/deployment/console.ts';
 import { openSettings } from '../../support/browser/demo-server.ts';
 import { dynoxideSkipReason } from '../../support/fakes/dynoxide.ts';
 import { startFakeGateway } from '../../support/functions/fake-gateway.ts';

@@ -3,7 +3,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { formatOwnManager } from '../../../src/contracts/changes/change.ts';
-import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../src/contracts/remediation/plan.ts';
@@ -24,6 +23,7 @@ import { fetchPlanningState } from '../../../src/core/planning/live-state.ts';
 import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { redactStep } from '../../../src/core/platform/common/masking.ts';
 import type { Clusters } from '../../../src/core/platform/ports/cluster.ts';
+import { renderCommand } from '../../../src/views/commands/render.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
 import {
   createKubeClient,

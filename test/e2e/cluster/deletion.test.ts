@@ -7,7 +7,6 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import { buildManifests } from '../../../src/adapters/kubernetes/manifests.ts';
-import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { PlanStep, StepOutput } from '../../../src/contracts/remediation/step.ts';
@@ -22,6 +21,7 @@ import type { ExecutionContext, StepResult } from '../../../src/core/execution/e
 import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
 import { resolveGrants } from '../../../src/core/planning/permissions.ts';
 import type { Clusters } from '../../../src/core/platform/ports/cluster.ts';
+import { renderCommand } from '../../../src/views/commands/render.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
 import { createWorkloadClient, patchTypes, pollUntil } from '../../../tools/k8s/kube.ts';
 import { applyManifests, isRbacEffective } from '../../../tools/k8s/rbac.ts';

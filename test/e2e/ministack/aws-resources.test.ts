@@ -19,12 +19,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import guardrails from '../../../layers/default-config/guardrails.json' with { type: 'json' };
 import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
 import { AwsActionId, type AwsChange } from '../../../src/contracts/aws/changes.ts';
-import {
-  AwsActionResources,
-  buildExecutorPolicy,
-  buildReaderPolicy,
-  type IamPolicy,
-} from '../../../src/contracts/aws/permissions.ts';
 import { awsResourceTypes } from '../../../src/contracts/aws/resource-types/registry.ts';
 import { type AwsRef, awsKinds } from '../../../src/contracts/aws/resources.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
@@ -36,6 +30,12 @@ import { diffSettings } from '../../../src/core/evidence/aws/settings.ts';
 import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { awsExecutor } from '../../../src/core/execution/executors/aws.ts';
 import type { ExecutionContext } from '../../../src/core/execution/executors/executor.ts';
+import {
+  AwsActionResources,
+  buildExecutorPolicy,
+  buildReaderPolicy,
+  type IamPolicy,
+} from '../../../src/shared/aws/permissions.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 import { createAutoScalingGroup } from './auto-scaling.ts';
 import { readIamResults } from './iam-results.ts';

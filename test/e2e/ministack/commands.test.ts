@@ -10,7 +10,6 @@ import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
 import { AwsActionId, type AwsChange, invertChange } from '../../../src/contracts/aws/changes.ts';
 import { type AwsRef, awsKinds } from '../../../src/contracts/aws/resources.ts';
 import type { FieldDiff } from '../../../src/contracts/changes/change.ts';
-import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { type AwsStep, hasRollback } from '../../../src/contracts/remediation/step.ts';
 import { toAwsStep } from '../../../src/core/actions/aws/define.ts';
@@ -25,6 +24,7 @@ import type { ExecutionContext } from '../../../src/core/execution/executors/exe
 import { lookUpReferences } from '../../../src/core/planning/aws-references.ts';
 import { toSteps } from '../../../src/core/planning/build-plan.ts';
 import { redactStep } from '../../../src/core/platform/common/masking.ts';
+import { renderCommand } from '../../../src/views/commands/render.ts';
 import { ensureClient } from '../../../tools/clients/install.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 import { guardrails } from '../../support/builders/actions.ts';

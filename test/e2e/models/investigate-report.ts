@@ -2,7 +2,7 @@
 import { test } from 'vitest';
 import { formatIncident } from '../../../src/cli/output/incident.ts';
 import type { LlmCallList } from '../../../src/contracts/api/llm.ts';
-import { defaultLogGroups } from '../../../src/contracts/aws/permissions.ts';
+import { defaultLogGroups } from '../../../src/shared/aws/permissions.ts';
 import { readReport } from '../../support/aws-reports.ts';
 import { startReportServer } from '../../support/server/aws-report.ts';
 

@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
-import { describeChange } from '../../../src/contracts/decision/change.ts';
+import { describeChange } from '../../../src/views/decision/change.ts';
 import { ensureRenderers } from '../../../tools/gitops/install.ts';
 import { type Gitea, startGitea } from '../../../tools/node/gitea.ts';
 import { startServer } from '../../../tools/score/faults/processes.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest';
 import { findFunction, functionIds, functionSpecs } from '../../../lib/lambda/function-specs.ts';
 import { type Route, routes } from '../../../src/contracts/api/routes/registry.ts';
-import { keepActiveEvent } from '../../../src/contracts/deployment/keep-active.ts';
 import { stepWiring } from '../../../src/contracts/deployment/wiring.ts';
 import { workflowSteps } from '../../../src/core/steps/registry.ts';
+import { keepActiveEvent } from '../../../src/shared/deployment/keep-active.ts';
 import { captureLogs, httpEvent } from '../../support/functions/helpers.ts';
 
 test('every step and route group is assigned to exactly one function', () => {

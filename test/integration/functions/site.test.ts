@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { toRecordingName } from '../../../src/contracts/llm/recording.ts';
 import { createEnvironmentReader } from '../../../src/runtime/aws/ports/factory.ts';
 import { site } from '../../../src/runtime/aws/ports/system.ts';
+import { toRecordingName } from '../../../src/shared/llm/recording.ts';
 
 const signIn = { ISSUER: 'https://issuer.example', CLIENT_ID: 'console' };
 

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { formatWithDiff } from '../../../src/contracts/diagnosis/evidence.ts';
 import { IncidentSnapshot } from '../../../src/contracts/incidents/snapshot.ts';
 import { translateExport } from '../../../src/runtime/local/earlier-exports.ts';
 import { replayVerdict } from '../../../src/runtime/local/incident-snapshot.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { formatWithDiff } from '../../../src/views/diagnosis/evidence.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 
 async function replay(name: string) {

@@ -7,7 +7,6 @@ import { type ScenarioName, scenarios } from '../../../src/adapters/demo/index.t
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import type { SourcedCall } from '../../../src/contracts/remediation/plan.ts';
-import { summarizeSafety } from '../../../src/contracts/remediation/safety.ts';
 import { findWorkload, getRevisions, listWorkloadPods } from '../../../src/core/actions/workloads/workload.ts';
 import { deriveActionCalls } from '../../../src/core/diagnosis/causes/derive.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
@@ -16,6 +15,7 @@ import { createClusterState } from '../../../src/core/evidence/state/cluster-sta
 import type { ClusterState } from '../../../src/core/evidence/types.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
 import { collectOfflineState } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { summarizeSafety } from '../../../src/views/remediation/safety.ts';
 import { listInputs } from '../../../tools/score/invariance/inputs.ts';
 import { guardrails } from '../../support/builders/actions.ts';
 import { collectState, setUpDemo } from '../../support/demo-cluster.ts';

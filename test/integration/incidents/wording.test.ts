@@ -3,11 +3,11 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import { formatIncidentTitle } from '../../../src/contracts/incidents/overview.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { suggestFixes } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline, loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { formatIncidentTitle } from '../../../src/views/incidents/overview.ts';
 import { collectReport } from '../../support/aws-reports.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 import { expectProse, listDefects } from '../../support/prose.ts';

@@ -2,10 +2,10 @@ import type { User } from '../../../src/contracts/auth/user.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { WorkflowSettings } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
-import type { AnyRequest } from '../../../src/contracts/remediation/request.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import type { ApiRequest } from '../../../src/core/routes/handler.ts';
 import { defaultTenant } from '../../../src/runtime/local/bootstrap.ts';
+import type { AnyRequest } from '../../../src/shared/remediation/request.ts';
 import type { createSeededRandom } from '../../support/random.ts';
 
 type Random = ReturnType<typeof createSeededRandom>;

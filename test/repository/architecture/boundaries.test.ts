@@ -45,14 +45,15 @@ const coreFeatures = [
   'migrations',
 ].map((name) => `src/core/${name}/`);
 
-const contracts = 'src/contracts/';
-const ports = [contracts, 'src/core/platform/ports/'];
-const pure = [contracts, 'src/core/platform/common/', 'src/core/evidence/'];
+/** The layers below the core, which also run in the browser. Each may import only those before it. */
+const base = ['src/text/', 'src/contracts/', 'src/shared/', 'src/views/'];
+const ports = [...base, 'src/core/platform/ports/'];
+const pure = [...base, 'src/core/platform/common/', 'src/core/evidence/'];
 
 /** For each module, the path prefixes that it may import besides its own files. `*` is one folder name. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
-  [contracts]: [],
-  ...Object.fromEntries(coreFeatures.map((feature, index) => [feature, [contracts, ...coreFeatures.slice(0, index)]])),
+  ...Object.fromEntries(base.map((layer, index) => [layer, base.slice(0, index)])),
+  ...Object.fromEntries(coreFeatures.map((feature, index) => [feature, [...base, ...coreFeatures.slice(0, index)]])),
   // Causes and their fixes are pure functions of the collected cluster state.
   'src/core/evidence/': [...pure, 'src/core/alerts/labels.ts'],
   'src/core/actions/': pure,
@@ -71,11 +72,11 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'src/adapters/evidence/',
     ...['call', 'mysql', 'postgres', 'sql'].map((name) => `src/adapters/connectors/${name}.ts`),
   ],
-  'src/runtime/telemetry/': [contracts, 'src/core/', 'src/adapters/shared/'],
+  'src/runtime/telemetry/': [...base, 'src/core/', 'src/adapters/shared/'],
   'src/runtime/parser/': ['src/core/', 'src/adapters/parser/'],
-  'src/runtime/bulkheads/': [contracts, 'src/core/', 'src/adapters/shared/'],
+  'src/runtime/bulkheads/': [...base, 'src/core/', 'src/adapters/shared/'],
   'src/runtime/aws/': [
-    contracts,
+    ...base,
     'src/runtime/bulkheads/',
     'src/runtime/parser/',
     'src/runtime/telemetry/',
@@ -83,7 +84,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'src/adapters/',
   ],
   'src/runtime/local/': [
-    contracts,
+    ...base,
     'src/runtime/bulkheads/',
     'src/runtime/parser/',
     'src/runtime/telemetry/',
@@ -93,7 +94,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'statemachines/',
     'package.json',
   ],
-  'src/cli/': [contracts, 'src/runtime/local/', 'package.json'],
+  'src/cli/': [...base, 'src/runtime/local/', 'package.json'],
   'functions/': ['src/core/steps/', 'src/core/routes/', 'src/runtime/aws/'],
   // IAM conditions are derived from the table's keys and the names of the search index and the link signing key.
   'lib/': [
@@ -109,11 +110,11 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'statemachines/',
   ],
   // The commands of `mendgate-aws` read and restore the data of a deployment.
-  'lib/cli/': [contracts, 'lib/', 'src/core/', 'src/adapters/', 'src/runtime/', 'cdk.json'],
+  'lib/cli/': [...base, 'lib/', 'src/core/', 'src/adapters/', 'src/runtime/', 'cdk.json'],
   'bin/': ['lib/', 'src/runtime/local/docs.ts'],
   // No other shipped code may import tools/. The launcher does so only in a clone, to install and build it.
   'bin/mendgate.js': ['bin/require-node.cjs', 'tools/build-record.js', 'tools/install.js'],
-  'console/': [contracts],
+  'console/': [...base],
 };
 
 const ioPackages = /^(node:(?!crypto$|util$|async_hooks$)|@aws-sdk\/|@kubernetes\/|(hono|ws|nodemailer)$)/;
@@ -139,8 +140,7 @@ function findViolations(path: string, text: string): string[] {
         coreFeatures.includes(prefix) ? findModule(target)?.module === prefix : target.startsWith(prefix),
       );
     }
-    // Contracts also run in the browser.
-    if (rule.module === contracts) return specifier === 'zod';
+    if (base.includes(rule.module)) return specifier === 'zod';
     return !(/^src\/(core|asl)\//.test(path) && ioPackages.test(specifier));
   };
   return listImports(path, text)
@@ -173,6 +173,9 @@ test.each([
   ['src/contracts/a.ts', "export * from '../core/platform/ports/ports.ts';"],
   ['src/contracts/a.ts', "type Ports = import('../core/platform/ports/ports.ts').Ports;"],
   ['src/contracts/a.ts', "await import('node:crypto');"],
+  ['src/contracts/a.ts', "import '../views/b.ts';"],
+  ['src/shared/a.ts', "import '../views/b.ts';"],
+  ['src/views/a.ts', "import '../core/policy/b.ts';"],
   ['src/core/alerts/a.ts', "import '../incidents/b.ts';"],
   ['src/core/alerts/a.ts', "import 'node:fs';"],
   ['src/core/evidence/a.ts', "import './history/b.ts';"],

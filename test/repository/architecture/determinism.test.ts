@@ -44,7 +44,7 @@ function isDeterministicDate(expression: Node): boolean {
 const timeZoneLookup = 'src/contracts/common/time-zone.ts: Intl';
 
 test('contracts and core use no clock, randomness, locale or I/O', () => {
-  const files = listFiles('src/{contracts,core}/**/*.ts');
+  const files = listFiles('src/{text,contracts,shared,views,core}/**/*.ts');
   expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(
     files.flatMap((path) => findNondeterministicApis(path, readText(path)).map((name) => `${path}: ${name}`)),

@@ -159,5 +159,5 @@ function listUnescaped(path: string, text: string): string[] {
 
 test('a value enters a regular expression only through RegExp.escape, or compileTrustedPattern if it is not input', () => {
   const unescaped = findUsers(/\bRegExp\(/).flatMap((path) => listUnescaped(path, sources.get(path) ?? ''));
-  expect(unescaped).toEqual(['src/contracts/common/text.ts: source', 'src/contracts/common/text.ts: flags']);
+  expect(unescaped).toEqual(['src/text/text.ts: source', 'src/text/text.ts: flags']);
 });

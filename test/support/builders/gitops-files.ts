@@ -4,7 +4,7 @@ import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import { Repository } from '../../../src/contracts/gitops/repository.ts';
-import { type FieldPath, formatEffect, type SourceEdit } from '../../../src/contracts/gitops/source.ts';
+import type { FieldPath, SourceEdit } from '../../../src/contracts/gitops/source.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { locateSource } from '../../../src/core/planning/gitops/locate.ts';
 import { chooseEdit } from '../../../src/core/planning/gitops/proof/choose.ts';
@@ -16,6 +16,7 @@ import { createCheckout } from '../../../src/core/planning/gitops/sources/checko
 import { listCandidates } from '../../../src/core/planning/gitops/sources/edit.ts';
 import { addRevert } from '../../../src/core/planning/gitops/sources/revert.ts';
 import { diffSource, withField } from '../../../src/core/planning/source-changes.ts';
+import { formatEffect } from '../../../src/views/gitops/source.ts';
 
 /** The text of each file. */
 export type Files = Record<string, string>;

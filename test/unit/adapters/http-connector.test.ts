@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createExternalSecrets } from '../../../src/adapters/secrets/external/external-secrets.ts';
-import { CredentialMask } from '../../../src/contracts/common/credential-mask.ts';
+import { CredentialMask } from '../../../src/shared/common/credential-mask.ts';
 import { aborted, connectTo, rejected, serve } from '../../support/connectors/helpers.ts';
 
 const secret = { type: 'token', token: 'plum/orchard' } as const;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createClient, type HttpRequest } from '../../../src/contracts/api/client.ts';
+import { createClient, type HttpRequest } from '../../../src/shared/api/client.ts';
 
 /** Returns a client that records its requests and answers with the given bodies in order. */
 function record(...bodies: object[]) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { AwsActionResources, buildExecutorPolicy } from '../../../src/contracts/aws/permissions.ts';
+import { AwsActionResources, buildExecutorPolicy } from '../../../src/shared/aws/permissions.ts';
 
 const service = 'arn:aws:ecs:eu-west-1:111122223333:service/prod/*';
 const family = 'arn:aws:ecs:eu-west-1:111122223333:task-definition/Shop*';

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
-import { describeGaps, summarizeGaps } from '../../../src/contracts/changes/history.ts';
-import { buildChangeReport, listDiffLines, selectFields, toChangeView } from '../../../src/contracts/changes/report.ts';
+import { describeGaps, summarizeGaps } from '../../../src/views/changes/history.ts';
+import { buildChangeReport, listDiffLines, selectFields, toChangeView } from '../../../src/views/changes/report.ts';
 import {
   attributeChange,
   describeDiff,
   summarizeChange,
   summarizeChanges,
-} from '../../../src/contracts/changes/sentence.ts';
+} from '../../../src/views/changes/sentence.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
 const edit = (...diff: FieldDiff[]): Change => ({ at, object: { kind: 'ConfigMap', name: 'a' }, message: '', diff });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { getCommandLocation } from '../../../src/contracts/commands/location.ts';
-import { renderCommand } from '../../../src/contracts/commands/render.ts';
 import type { ConnectorRequest } from '../../../src/contracts/connectors/request.ts';
 import { getKubeContext, identifyClusters } from '../../../src/contracts/deployment/clusters.ts';
 import type { Command } from '../../../src/contracts/remediation/command.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
-import { appendStatusLine, listStepReports } from '../../../src/contracts/user-steps/status-line.ts';
 import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
+import { getCommandLocation } from '../../../src/views/commands/location.ts';
+import { renderCommand } from '../../../src/views/commands/render.ts';
+import { appendStatusLine, listStepReports } from '../../../src/views/user-steps/status-line.ts';
 import { awkwardText, paste } from '../../support/process/shell.ts';
 
 const base = {

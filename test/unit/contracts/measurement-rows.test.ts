@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { listMeasurementRows } from '../../../src/contracts/remediation/measurement-rows.ts';
 import type { Indicator, Measurement } from '../../../src/contracts/remediation/verification.ts';
+import { listMeasurementRows } from '../../../src/views/remediation/measurement-rows.ts';
 
 const defaults = {
   id: 'web',

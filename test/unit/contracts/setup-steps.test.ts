@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { getClientCommand, setupSteps } from '../../../src/contracts/setup/steps.ts';
+import { getClientCommand, setupSteps } from '../../../src/views/setup/steps.ts';
 import { createTempDir, mendgate } from '../../support/process/run-cli.ts';
 
 const url = 'https://mendgate.example.com';

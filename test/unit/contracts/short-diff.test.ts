@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { shortenDiff } from '../../../src/contracts/decision/short-diff.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { buildDeleteStep, buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
+import { shortenDiff } from '../../../src/views/decision/short-diff.ts';
 import { deployment } from '../../support/builders/actions.ts';
 
 function shorten(lines: string[], ...observed: string[]) {

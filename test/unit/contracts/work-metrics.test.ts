@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { analyzeExpression } from '../../../src/adapters/evidence/prometheus/promql.ts';
-import { measuresWork } from '../../../src/contracts/alerts/work-metrics.ts';
+import { measuresWork } from '../../../src/shared/alerts/work-metrics.ts';
 
 test.each([
   [true, 'sum(rate(http_requests_total{code=~"5.."}[5m])) / sum(rate(http_requests_total[5m])) > 0.05'],

@@ -1,9 +1,9 @@
 import type { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
-import { isUnexplained } from '../../../src/contracts/diagnosis/gaps.ts';
 import { type KubeObject, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import { reachesGrade } from '../../../src/core/diagnosis/causes/confidence.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
+import { isUnexplained } from '../../../src/views/diagnosis/gaps.ts';
 import { collectIncident, incidentsFolder } from './dataset.ts';
 import { type Degradation, degradations } from './degradations.ts';
 import { createReplay, type Recording, readRecording } from './replay.ts';

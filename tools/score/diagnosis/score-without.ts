@@ -1,7 +1,6 @@
 // Measures what each cause adds, by diagnosing the recordings that show it again without it.
 
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import { formatObservation } from '../../../src/contracts/diagnosis/observation.ts';
 import { suspectChange } from '../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { causes } from '../../../src/core/diagnosis/causes/registry.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
@@ -11,6 +10,7 @@ import { toTargetKey } from '../../../src/core/evidence/format.ts';
 import { filterPlannable, suggestFixes } from '../../../src/core/planning/suggestions.ts';
 import { maskVariableWords } from '../../../src/core/platform/common/variable-words.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { formatObservation } from '../../../src/views/diagnosis/observation.ts';
 import { formatTable } from '../faults/report.ts';
 import type { LoadedRecording } from './score-perturbed.ts';
 import { buildAlert } from './score-perturbed.ts';

@@ -1,7 +1,8 @@
 // Compares what a user sees first with the truth about a disruption.
 
 import * as z from 'zod';
-import { type CitedLine, formatWithDiff } from '../../../src/contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../../src/contracts/diagnosis/evidence.ts';
+import { formatWithDiff } from '../../../src/views/diagnosis/evidence.ts';
 import type { Case } from './case.ts';
 import { findTruth } from './operators/runtime.ts';
 

@@ -1,5 +1,5 @@
 import { median } from 'simple-statistics';
-import { safetyLevelLabels } from '../../../src/contracts/remediation/safety.ts';
+import { safetyLevelLabels } from '../../../src/views/remediation/safety.ts';
 import { formatSpread, getSpread } from '../verification.ts';
 import { type Case, Family, isWritten, lateAlertSeconds, type Place } from './case.ts';
 import { listExcessEdits } from './edits.ts';

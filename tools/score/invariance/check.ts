@@ -4,7 +4,6 @@ import { listBlamed, type Suspect } from '../../../src/contracts/changes/suspect
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { CitedLine } from '../../../src/contracts/diagnosis/evidence.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../src/contracts/diagnosis/gaps.ts';
 import type { Observation } from '../../../src/contracts/diagnosis/observation.ts';
 import { suspectChange } from '../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { getCategory } from '../../../src/core/diagnosis/causes/registry.ts';
@@ -14,6 +13,7 @@ import { isSameTarget } from '../../../src/core/evidence/format.ts';
 import { getClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { listUndoneChanges } from '../../../src/core/planning/recommendation.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { isUnexplained, parseUnexplainedGap } from '../../../src/views/diagnosis/gaps.ts';
 import { showFirstScreen } from '../../../test/support/first-screen.ts';
 import { buildAlert, type LoadedRecording } from '../diagnosis/score-perturbed.ts';
 import { unrelatedErrors } from './errors.ts';

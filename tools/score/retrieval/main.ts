@@ -10,10 +10,10 @@ import * as z from 'zod';
 import { chunkFiles, createSettings } from '../../../bench/retrieval/corpus.ts';
 import { disabledEmbedder, disabledReranker } from '../../../src/adapters/shared/embeddings.ts';
 import { createSqliteKnowledgeIndex } from '../../../src/adapters/store/sqlite/knowledge-index.ts';
-import { getPassageText, splitCamelCase } from '../../../src/contracts/knowledge/text.ts';
 import { searchIndex } from '../../../src/core/knowledge/retrieval/search.ts';
 import type { Embedder } from '../../../src/core/platform/ports/knowledge.ts';
 import { createSearchModels } from '../../../src/runtime/local/knowledge.ts';
+import { getPassageText, splitCamelCase } from '../../../src/shared/knowledge/text.ts';
 
 const Queries = z.array(z.object({ group: z.string(), text: z.string(), answers: z.array(z.string()) }));
 const tenant = 'bench';

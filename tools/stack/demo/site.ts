@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream';
 import { runInNewContext } from 'node:vm';
 import { getRequestListener } from '@hono/node-server';
 import { tokenRouterCode } from '../../../lib/web/gateway-routes.ts';
-import { isConsolePath } from '../../../src/contracts/deployment/console.ts';
 import { loadConsoleFiles } from '../../../src/runtime/local/http/console-files.ts';
+import { isConsolePath } from '../../../src/shared/deployment/console.ts';
 import { type Email, mailboxPath, renderMailbox } from './mailbox.ts';
 
 /** The services behind the site. */

@@ -1,13 +1,14 @@
 // Says what an entry of an incident's audit log shows about the chain.
-import { addPeriod, formatCount } from '../../../src/contracts/common/text.ts';
+
 import { type ClusterIdentity, getIdentityName } from '../../../src/contracts/deployment/clusters.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { Reasoning, ReasoningNote } from '../../../src/contracts/llm/reasoning.ts';
 import { emptyReasoning } from '../../../src/contracts/llm/reasoning.ts';
-import { describeDryRun } from '../../../src/contracts/remediation/dry-run.ts';
 import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
 import { listCitations } from '../../../src/core/incidents/proposals/citations.ts';
+import { addPeriod, formatCount } from '../../../src/text/text.ts';
+import { describeDryRun } from '../../../src/views/remediation/dry-run.ts';
 import type { Stage } from './stage.ts';
 
 /** What is known about an incident, read after the entry was written. */

@@ -1,4 +1,4 @@
-import { sanitizeLine } from '../../../src/contracts/common/text.ts';
+import { sanitizeLine } from '../../../src/text/text.ts';
 
 /** Something that was seen to happen on the way from an outage to its fix. */
 export interface Stage {

@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib';
 import { Hono } from 'hono';
 import * as z from 'zod';
 import { recordedModel, replayReply } from '../../../src/adapters/demo/model/index.ts';
-import { getQueryTerms } from '../../../src/contracts/knowledge/text.ts';
 import type { ChatMessage } from '../../../src/core/platform/ports/llm.ts';
+import { getQueryTerms } from '../../../src/shared/knowledge/text.ts';
 
 const TextBlock = z.object({ text: z.string().default('') });
 const ToolResult = z.object({ toolUseId: z.string(), content: z.array(TextBlock) });

@@ -1,5 +1,5 @@
-import { toRecordingName } from '../../../contracts/llm/recording.ts';
 import type { ChatMessage, Llm } from '../../../core/platform/ports/llm.ts';
+import { toRecordingName } from '../../../shared/llm/recording.ts';
 import { getScenario } from '../monitor.ts';
 import feed from './feed.json' with { type: 'json' };
 import { type Reply, selectReply } from './replay.ts';

@@ -2,8 +2,8 @@ import { parseJson } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { WrittenAnswer } from '../../../contracts/llm/answer.ts';
 import { Observation } from '../../../contracts/llm/investigation.ts';
-import { headingMarks } from '../../../contracts/llm/lines.ts';
 import type { ChatMessage } from '../../../core/platform/ports/llm.ts';
+import { headingMarks } from '../../../shared/llm/lines.ts';
 
 /** When the outage is started for a recording. */
 export const recordingStart: Instant = '2026-11-02T14:00:00.000Z';

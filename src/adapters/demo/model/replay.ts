@@ -2,8 +2,8 @@
 import { parseMillis, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { WrittenAnswer } from '../../../contracts/llm/answer.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
-import { normalizeQuote } from '../../../contracts/llm/quotes.ts';
 import type { ChatMessage } from '../../../core/platform/ports/llm.ts';
+import { normalizeQuote } from '../../../shared/llm/quotes.ts';
 import {
   listShownLines,
   type Recording,

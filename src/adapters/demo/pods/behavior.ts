@@ -1,5 +1,5 @@
 import type { Container } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../shared/kubernetes/quantity.ts';
 
 /** What a simulated application needs in order to run. This is not visible through the API. */
 export interface AppRequirements {

@@ -1,7 +1,7 @@
 import { createTransport, type NodemailerError } from 'nodemailer';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { EmailMessage, EmailSender } from '../../../core/platform/ports/notifications.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import { buildEmailHeaders, formatMessageId, isEmailAddress } from '../../shared/email.ts';
 import type { SmtpServer } from './url.ts';
 

@@ -1,7 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import {
   type ConnectionLimit,
   type DatabaseActivity,
@@ -10,6 +9,7 @@ import {
   DatabaseSession,
 } from '../../../contracts/diagnosis/databases.ts';
 import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { Call, LimitError } from '../../connectors/call.ts';
 import type { SqlServer } from '../../connectors/sql.ts';
 import { systemResolver } from '../../shared/outbound.ts';

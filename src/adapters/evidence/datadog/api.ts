@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { matchResponse, tryParseJson } from '../../../contracts/common/json.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import type { SourceContext } from '../source.ts';
 import type { DatadogConfig } from './config.ts';
 

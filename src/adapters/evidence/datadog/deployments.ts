@@ -1,7 +1,7 @@
 import type { Change } from '../../../contracts/changes/change.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import type { SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import type { DatadogApi } from './api.ts';
 import { type SearchItem, search } from './search.ts';
 import { assertOneCluster, findWorkload, matchTag, type TagScope } from './tags.ts';

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertSamples } from '../../../contracts/alerts/coverage.ts';
 import { type AlertRule, Threshold } from '../../../contracts/alerts/query.ts';
-import { measuresWork } from '../../../contracts/alerts/work-metrics.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { measuresWork } from '../../../shared/alerts/work-metrics.ts';
 import type { DatadogApi } from './api.ts';
 
 const Monitor = z.object({

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { TimeRange } from '../../../contracts/aws/evidence.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import type { DatadogApi } from './api.ts';
 import { parseTags, type Tags } from './tags.ts';
 

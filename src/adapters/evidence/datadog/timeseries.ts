@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { MetricsQuery, MetricsResult } from '../../../core/platform/ports/evidence-sources.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import type { DatadogApi } from './api.ts';
 import { linkToMetrics } from './links.ts';
 import { parseTags, type Tags } from './tags.ts';

@@ -1,6 +1,6 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { compileTrustedPattern } from '../../../contracts/common/text.ts';
 import type { LogSearch, LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
+import { compileTrustedPattern } from '../../../text/text.ts';
 import { toPodPattern } from '../pod-names.ts';
 import type { Field, FieldRole, Layout } from './fields.ts';
 import type { LogStoreOptions } from './options.ts';

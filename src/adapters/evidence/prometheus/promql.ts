@@ -1,6 +1,6 @@
 import { parser } from '@prometheus-io/lezer-promql';
 import { type AlertRule, type Measure, Threshold } from '../../../contracts/alerts/query.ts';
-import { measuresWork } from '../../../contracts/alerts/work-metrics.ts';
+import { measuresWork } from '../../../shared/alerts/work-metrics.ts';
 
 /** A node of the syntax tree, without comments. */
 interface Node {

@@ -2,8 +2,8 @@ import { getLoadablePath } from 'sqlite-vec';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import { Chunk, getAudience, sharedAudience } from '../../../contracts/knowledge/document.ts';
 import type { IndexFilter } from '../../../contracts/knowledge/search.ts';
-import { getHeading, getQueryTerms, headingWeight, splitWords } from '../../../contracts/knowledge/text.ts';
 import type { Embedding, IndexedChunk, KnowledgeIndex } from '../../../core/platform/ports/knowledge.ts';
+import { getHeading, getQueryTerms, headingWeight, splitWords } from '../../../shared/knowledge/text.ts';
 import { paginateChunks, parseChunkCursor, validateVector } from '../../shared/knowledge-index.ts';
 import { type Database, openDatabase } from './database.ts';
 

@@ -5,9 +5,9 @@ import type { AwsReference, AwsSettings } from '../../../contracts/aws/evidence.
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { labelFields } from '../../../contracts/changes/field-label.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { labelFields } from '../../../views/changes/field-label.ts';
 import { type AwsView, findAwsView } from '../../evidence/aws/view.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';

@@ -5,8 +5,8 @@ import { awsSetActionId, fieldActions } from '../../../contracts/aws/changes.ts'
 import { findAccepted, findResourceType, findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { labelFields } from '../../../contracts/changes/field-label.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { labelFields } from '../../../views/changes/field-label.ts';
 import { findAwsView } from '../../evidence/aws/view.ts';
 import { getField } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';

@@ -1,8 +1,9 @@
 // Recorded changes are redacted, and the objects that plans are built from are not.
-import { type FieldDiff, formatFieldName } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { anonymousPlaceholder } from '../../../contracts/common/placeholders.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PlanInput } from '../../../contracts/remediation/plan.ts';
+import { formatFieldName } from '../../../views/changes/change.ts';
 import { splitLines } from '../../evidence/changes/lines.ts';
 import { getField } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';

@@ -1,10 +1,12 @@
-import { describeFieldDiff, type FieldDiff, formatFieldName } from '../../../contracts/changes/change.ts';
-import { canNameFields, labelFields } from '../../../contracts/changes/field-label.ts';
-import { formatKind, formatResource } from '../../../contracts/common/resource.ts';
-import { joinSentences, truncateText } from '../../../contracts/common/text.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { formatKind } from '../../../contracts/common/resource.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { joinSentences, truncateText } from '../../../text/text.ts';
+import { describeFieldDiff, formatFieldName } from '../../../views/changes/change.ts';
+import { canNameFields, labelFields } from '../../../views/changes/field-label.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { getValueAt, isJsonEqual } from '../../platform/common/json.ts';

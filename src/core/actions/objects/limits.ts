@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
 import { Autoscaler, PodDisruptionBudget } from '../../../contracts/kubernetes/workloads.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import { listAutoscalers } from '../../evidence/cluster/scaling/autoscalers.ts';
 import type { Action } from '../action.ts';
 import { defineObjectEdit, formatPairs, ObjectName, PositiveQuantity } from './define.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { describePendingDeletion, listFinalizers } from '../../../contracts/kubernetes/dependents.ts';
+import { describePendingDeletion, listFinalizers } from '../../../shared/kubernetes/dependents.ts';
 import { findCondition, isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import {
   formatTaint,

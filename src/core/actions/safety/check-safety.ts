@@ -1,6 +1,6 @@
 import type { Resource } from '../../../contracts/common/resource.ts';
-import { capitalize } from '../../../contracts/common/text.ts';
 import type { SafetyRuleId, SafetyWarning } from '../../../contracts/remediation/safety.ts';
+import { capitalize } from '../../../text/text.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';

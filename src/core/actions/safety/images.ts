@@ -1,5 +1,5 @@
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../shared/kubernetes/image.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 
 /** Returns the numbers that an image's tag starts with, such as 16 and 2 for `postgres:16.2-alpine`. */

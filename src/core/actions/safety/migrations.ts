@@ -4,8 +4,8 @@ import { listOtherParts, revertActionIds } from '../../../contracts/changes/reve
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
-import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import type { ActionCall } from '../../../contracts/remediation/plan.ts';
+import { getRepository } from '../../../shared/kubernetes/image.ts';
 import type { AwsView } from '../../evidence/aws/view.ts';
 import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';

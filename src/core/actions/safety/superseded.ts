@@ -2,7 +2,7 @@
 
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { type KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../shared/kubernetes/image.ts';
 import { listSelectedWorkloads, type WorkloadSummary } from '../../evidence/cluster/network/services.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import type { ClusterState } from '../../evidence/types.ts';

@@ -1,7 +1,7 @@
 import { split } from 'shlex';
 import * as z from 'zod';
-import { labelField } from '../../../contracts/changes/field-label.ts';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { labelField } from '../../../views/changes/field-label.ts';
 import { networkProbeHandlers, probeNames, resolvePort } from '../../evidence/cluster/probes/container-probes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { isSecretVariable } from '../../platform/common/secrets/names.ts';

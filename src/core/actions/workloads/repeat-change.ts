@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { FieldChange } from '../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import type { Action } from '../action.ts';
 import { findTarget } from '../edit.ts';
 import { hasFieldValue } from '../patch.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity } from '../../../shared/kubernetes/quantity.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import type { ActionRefusal } from '../action.ts';
 import { PositiveQuantity } from '../objects/define.ts';

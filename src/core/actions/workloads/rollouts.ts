@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { type RecommendedActionId, recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { type RecommendedActionId, recommendedActions } from '../../../views/diagnosis/recommended-actions.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Action, ActionContext, ActionRefusal } from '../action.ts';

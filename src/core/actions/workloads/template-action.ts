@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { formatResource } from '../../../contracts/common/resource.ts';
-import { joinSentences } from '../../../contracts/common/text.ts';
-import { type RecommendedActionId, recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Container, KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { joinSentences } from '../../../text/text.ts';
+import { formatResource } from '../../../views/common/resource.ts';
+import { type RecommendedActionId, recommendedActions } from '../../../views/diagnosis/recommended-actions.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { isOwner } from '../../evidence/cluster/workloads/ownership.ts';

@@ -1,7 +1,7 @@
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { parseInstant } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { formatResource } from '../../../views/common/resource.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { findPodProblem } from '../../evidence/cluster/pods/health.ts';
 import { findCondition, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { getControllerRevisions } from '../../evidence/cluster/workloads/controller-revisions.ts';

@@ -3,9 +3,9 @@
 
 import { alarmKind } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { AlarmContributors } from '../../../contracts/store/items.ts';
+import { truncateText } from '../../../text/text.ts';
 import { hashJson } from '../../platform/store/hash.ts';
 import { getCorrelationKey } from '../fingerprint.ts';
 import { alertLimits, omitUndefined } from '../normalize.ts';

@@ -1,7 +1,7 @@
 import type { CloudWatchAlarm } from '../../../contracts/alerts/alert.ts';
-import { normalizeText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { AlarmCheck } from '../../../contracts/store/items.ts';
+import { normalizeText } from '../../../text/text.ts';
 import { isPrimaryTenant } from '../../platform/access/tenancy/tenants.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { AwsAccount } from '../../platform/ports/aws.ts';

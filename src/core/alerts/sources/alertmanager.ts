@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { toValidationError } from '../../platform/common/parse-json.ts';
 import { deriveIdFromLabels } from '../fingerprint.ts';
 import { alertLimits, parseAlertTime, StringMap } from '../normalize.ts';

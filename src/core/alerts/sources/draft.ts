@@ -1,7 +1,7 @@
 import type { Alert, AlertSource, ParsedDelivery } from '../../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
-import { normalizeLine, normalizeText } from '../../../contracts/common/text.ts';
+import { normalizeLine, normalizeText } from '../../../text/text.ts';
 import { deriveDeliveryId, deriveIdFromLabels } from '../fingerprint.ts';
 import { extractAlertContext } from '../labels.ts';
 import { alertLimits, normalizeLabels, omitUndefined, parseSeverity } from '../normalize.ts';

@@ -1,7 +1,7 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { isContainer } from '../../../contracts/common/json.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { foldName } from '../labels.ts';
 import { alertLimits, parseAlertTime } from '../normalize.ts';
 

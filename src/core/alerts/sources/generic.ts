@@ -1,5 +1,5 @@
-import { explainGuess } from '../../../contracts/alerts/mappings.ts';
 import { isContainer } from '../../../contracts/common/json.ts';
+import { explainGuess } from '../../../shared/alerts/mappings.ts';
 import { foldName } from '../labels.ts';
 import { alertLimits } from '../normalize.ts';
 import { type AlertDraft, type AlertState, defineSource } from './draft.ts';

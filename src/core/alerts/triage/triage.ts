@@ -1,8 +1,8 @@
 import type { Alert, Severity } from '../../../contracts/alerts/alert.ts';
-import { explainGuess } from '../../../contracts/alerts/mappings.ts';
-import { foldTitle, formatCount, truncateText } from '../../../contracts/common/text.ts';
 import type { TriageSettings } from '../../../contracts/config/settings.ts';
 import type { IncidentCategory, Triage } from '../../../contracts/incidents/incident.ts';
+import { explainGuess } from '../../../shared/alerts/mappings.ts';
+import { foldTitle, formatCount, truncateText } from '../../../text/text.ts';
 import { type CategorySource, categorizeAlerts } from './category.ts';
 
 /** In hundredths, to avoid floating-point error. The total is deliberately below 100. */

@@ -1,10 +1,10 @@
 // A rule with a misspelled name matches nothing, and so protects nothing.
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { formatAwsLocation, formatResource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import { type Declarations, listDeclaredWorkloads } from '../../../contracts/config/declarations.ts';
 import type { AutonomySettings } from '../../../contracts/learning/settings.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
+import { truncateText } from '../../../text/text.ts';
+import { formatAwsLocation, formatResource } from '../../../views/common/resource.ts';
 import { findSimilarName } from '../../evidence/cluster/configuration/nearest-name.ts';
 import { type InventoryPorts, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
 import type { Store } from '../../platform/ports/storage.ts';

@@ -3,7 +3,6 @@ import type { AlertQuery, AlertQueryResult, AlertRule, AlertSeries } from '../..
 import type { TimeRange } from '../../../contracts/aws/evidence.ts';
 import { rethrowPostponed, toMendgateError } from '../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import {
   addSeconds,
   compareByTime,
@@ -13,6 +12,7 @@ import {
   toMillis,
 } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { truncateText } from '../../../text/text.ts';
 import { getUpperMedian } from '../../platform/common/median.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { EvidenceClient, EvidenceScope, SignalBudget } from '../../platform/ports/evidence-sources.ts';

@@ -1,9 +1,9 @@
 // An alert also resolves when its monitoring system stops, so its own query is asked whether the problem is over.
 import type { AlertQueryResult } from '../../../contracts/alerts/query.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { truncateText } from '../../../text/text.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';

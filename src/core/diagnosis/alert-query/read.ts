@@ -1,8 +1,8 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertRule, AlertSeries, Measure } from '../../../contracts/alerts/query.ts';
-import { measuresWork } from '../../../contracts/alerts/work-metrics.ts';
 import type { AwsAlarm, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { addSeconds, toMillis } from '../../../contracts/common/time.ts';
+import { measuresWork } from '../../../shared/alerts/work-metrics.ts';
 import type { EvidenceClient, EvidenceResult, SignalBudget } from '../../platform/ports/evidence-sources.ts';
 import { aggregateSeries, getSpacing, isAlertSeries, listTimes, listViolations } from './series.ts';
 

@@ -1,7 +1,8 @@
 // Runs an alert's query again after its diagnosis, to see whether the violation goes on.
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { type AlertQueryResult, formatThreshold, formatValue } from '../../../contracts/alerts/query.ts';
+import type { AlertQueryResult } from '../../../contracts/alerts/query.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { formatThreshold, formatValue } from '../../../views/alerts/query.ts';
 import type { QueryContext } from './collect.ts';
 import { interpretAlarm, listViolationTimes, type Reading, runRule } from './read.ts';
 import { listTimes, listViolations } from './series.ts';

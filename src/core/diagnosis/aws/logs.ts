@@ -2,16 +2,11 @@
 
 import * as z from 'zod';
 import { findLoggingCluster, parseContainerLog } from '../../../contracts/aws/container-logs.ts';
-import {
-  type AwsEvent,
-  type AwsLogSource,
-  type AwsResourceEvidence,
-  formatLogSource,
-  type TimeRange,
-} from '../../../contracts/aws/evidence.ts';
+import type { AwsEvent, AwsLogSource, AwsResourceEvidence, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { rethrowPostponed } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
+import { formatLogSource } from '../../../views/aws/evidence.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
 import { maxAlertDelaySeconds } from '../../evidence/aws/signals.ts';
 import { attempt, getRange, type Reading, sanitizeEvents } from './reads.ts';

@@ -2,8 +2,8 @@
 
 import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { rethrowPostponed, toMendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { cutAroundReason } from '../../evidence/logs/quote.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';

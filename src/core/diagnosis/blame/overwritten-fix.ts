@@ -1,14 +1,15 @@
 // A fault that is back because a deployment has taken back its fix. Reverting that part of the deployment is the same fix.
 
 import { type Change, type FieldDiff, isOwnManager } from '../../../contracts/changes/change.ts';
-import { toChangeView } from '../../../contracts/changes/report.ts';
-import { summarizeChange } from '../../../contracts/changes/sentence.ts';
 import { listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
-import { isAwsResource, nameResource, type Resource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { compareByTime } from '../../../contracts/common/time.ts';
 import type { TemporaryFix } from '../../../contracts/diagnosis/earlier-results.ts';
-import { shortenIncidentId } from '../../../contracts/incidents/overview.ts';
+import { toChangeView } from '../../../views/changes/report.ts';
+import { summarizeChange } from '../../../views/changes/sentence.ts';
+import { nameResource } from '../../../views/common/resource.ts';
+import { shortenIncidentId } from '../../../views/incidents/overview.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { getField, isInEffect } from '../../evidence/changes/revert.ts';
 import { isDeployerManager } from '../../evidence/cluster/deployer.ts';

@@ -1,8 +1,8 @@
 // What speaks for and against one changed field as the cause of a failure.
 
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
-import { nameResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { nameResource } from '../../../views/common/resource.ts';
 import { isSameTarget } from '../../evidence/format.ts';
 import { dependencyErrorKinds } from '../../evidence/graph/errors.ts';
 import { hasKind } from '../../evidence/logs/error-kinds.ts';

@@ -1,8 +1,8 @@
 // When the way to a workload breaks, nothing logs an error. Its requests only stop.
 
 import type { Instant } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { listSelectedWorkloads, selectsWorkload } from '../../evidence/cluster/network/services.ts';
 import { findStages } from '../../evidence/cluster/workloads/stages.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';

@@ -1,6 +1,6 @@
 // Puts the names in a finding's facts into its title and summary. Many come from logs, so none is trusted.
 
-import { isOpaqueId } from '../../../contracts/changes/field-label.ts';
+import { isOpaqueId } from '../../../views/changes/field-label.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 
 /** What a cause says about one finding. The general text of the cause stands in for a part that is undefined. */

@@ -2,9 +2,9 @@
 
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { changeCause } from '../../../contracts/changes/revert.ts';
-import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { sanitizeLine, truncateText } from '../../../text/text.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { redactText } from '../../platform/common/redaction.ts';

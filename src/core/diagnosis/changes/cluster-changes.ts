@@ -5,7 +5,7 @@ import { parseInstant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import { getField } from '../../evidence/changes/revert.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import {

@@ -2,7 +2,7 @@
 // nothing about applications or their messages.
 
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../shared/kubernetes/quantity.ts';
 import { runningStages as running, type Stage } from '../../evidence/cluster/workloads/stages.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 

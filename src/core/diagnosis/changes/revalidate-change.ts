@@ -1,6 +1,6 @@
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { Precondition, Target } from '../../../contracts/remediation/plan.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { isInEffect } from '../../evidence/changes/revert.ts';
 import { findStages, hasFailingPods } from '../../evidence/cluster/workloads/stages.ts';

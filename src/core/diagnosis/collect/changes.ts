@@ -4,7 +4,7 @@ import { isOwnManager } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef, type KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { readWrittenFields } from '../../../contracts/kubernetes/field-managers.ts';
+import { readWrittenFields } from '../../../shared/kubernetes/field-managers.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
 const ManagedFieldsEntry = z.looseObject({

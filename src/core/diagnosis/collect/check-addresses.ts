@@ -1,13 +1,14 @@
 // Runs DNS, TCP and TLS probes on configured addresses. They send no request.
 
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
-import { formatUtcMinute, type Instant } from '../../../contracts/common/time.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
 import type { AddressCheck } from '../../../contracts/diagnosis/address-check.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { CertificateObservation } from '../../../contracts/probes/observations.ts';
+import { normalizeLine } from '../../../text/text.ts';
+import { formatUtcMinute } from '../../../views/common/time.ts';
 import { mentionsHost } from '../../evidence/cluster/network/address.ts';
 import { type CheckableAddress, listCheckableAddresses } from '../../evidence/graph/address-checks.ts';
 import type { ClusterState } from '../../evidence/types.ts';

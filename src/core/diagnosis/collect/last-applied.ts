@@ -2,7 +2,7 @@ import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
 import { isRecord, parseJson } from '../../../contracts/common/json.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../shared/kubernetes/quantity.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { asRecord } from '../../evidence/state/parse.ts';

@@ -3,7 +3,7 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
 import type { LogResult } from '../../../contracts/diagnosis/cluster-state.ts';
-import { splitKubeletTimestamps } from '../../../contracts/kubernetes/log-timestamps.ts';
+import { splitKubeletTimestamps } from '../../../shared/kubernetes/log-timestamps.ts';
 import { ageSeconds } from '../../evidence/cluster/pods/pod-state.ts';
 import { type LogRecord, splitLogRecords } from '../../evidence/logs/entries.ts';
 import { foldLog, maxLogLength } from '../../evidence/logs/fold.ts';

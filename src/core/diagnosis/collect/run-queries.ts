@@ -10,8 +10,8 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { formatSourceFailure } from '../../../contracts/diagnosis/gaps.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatSourceFailure } from '../../../views/diagnosis/gaps.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';

@@ -1,8 +1,8 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { TrackedProblem } from '../../../contracts/changes/detection.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { truncateText } from '../../../text/text.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Observation, Problem } from './observe.ts';

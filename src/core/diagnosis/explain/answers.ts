@@ -1,8 +1,8 @@
 // The recent answers of a server. Any of them refutes that it is silent.
 
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { getProbeTarget, resolvePort } from '../../evidence/cluster/probes/container-probes.ts';
 import { listOwnDatabaseReads } from '../../evidence/databases/servers.ts';

@@ -1,6 +1,6 @@
 import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { listJobRuns } from '../../evidence/cluster/batch/runs.ts';
 import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
 import { listWorkloadSummaries, selectsWorkload } from '../../evidence/cluster/network/services.ts';

@@ -1,10 +1,10 @@
 // Says why each failure happens: by what the rules found at its source, or by what the failure looks like from its path.
 
-import { formatValue } from '../../../contracts/alerts/query.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
-import { toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatValue } from '../../../views/alerts/query.ts';
+import { toCitedLine } from '../../../views/diagnosis/provenance.ts';
 import { type Evidence, toTarget } from '../../evidence/finding.ts';
 import { isSameTarget } from '../../evidence/format.ts';
 import { isDataStoreTemplate } from '../../evidence/graph/data-stores.ts';

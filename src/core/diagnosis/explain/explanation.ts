@@ -1,10 +1,12 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
-import { formatUtcMinute, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { isResponsive } from '../../../contracts/diagnosis/databases.ts';
-import { formatTime, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatUtcMinute } from '../../../views/common/time.ts';
+import { formatTime, toQuote } from '../../../views/diagnosis/observation.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { getStartTime } from '../../evidence/cluster/pods/health.ts';
 import { listDatabaseReads } from '../../evidence/databases/servers.ts';
 import type { Evidence, Grade, Recommendation } from '../../evidence/finding.ts';

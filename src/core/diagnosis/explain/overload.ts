@@ -1,5 +1,5 @@
 import { mean } from 'simple-statistics';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../evidence/graph/data-stores.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';

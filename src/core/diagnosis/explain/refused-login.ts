@@ -1,5 +1,5 @@
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
 import { getStartTime } from '../../evidence/cluster/pods/health.ts';
 import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';

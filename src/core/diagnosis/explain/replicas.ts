@@ -1,8 +1,8 @@
 // Compares the failing pods of a workload with those that work.
 
 import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
 import { getStartTime, hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { findLoggedFailure } from '../../evidence/cluster/pods/logged-failure.ts';

@@ -1,6 +1,6 @@
 // Unrelated workloads that fail together, because of where they run.
 
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { isImposed } from '../../evidence/cluster/pods/failure-signature.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { listProbeFailures } from '../../evidence/cluster/probes/container-probes.ts';

@@ -4,7 +4,7 @@ import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import { isResponsive } from '../../../contracts/diagnosis/databases.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { getStartTime, hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { listDatabaseReads, listOwnDatabaseReads } from '../../evidence/databases/servers.ts';
 import type { Evidence } from '../../evidence/finding.ts';

@@ -2,8 +2,8 @@
 
 import { isLoopback } from '../../../contracts/common/hosts.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { listProbeFailures } from '../../evidence/cluster/probes/container-probes.ts';

@@ -1,4 +1,4 @@
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-traits.ts';
 import type { Evidence } from '../../evidence/finding.ts';
 import { getMessage, hasKind } from '../../evidence/logs/error-kinds.ts';

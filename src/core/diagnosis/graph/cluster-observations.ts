@@ -1,11 +1,11 @@
 // Everything that was seen on a Kubernetes object.
 
-import { describeDiff } from '../../../contracts/changes/sentence.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Observation, ObservationOf } from '../../../contracts/diagnosis/observation.ts';
-import { citeObject, citeSignals, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { describeDiff } from '../../../views/changes/sentence.ts';
+import { citeObject, citeSignals, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../evidence/cluster/probes/checks.ts';

@@ -2,9 +2,9 @@
 
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, refersTo } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { citeObject, refersTo } from '../../../views/diagnosis/provenance.ts';
 import { getPodOwner, isNetworkPlugin, listPodsOnNode } from '../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { getController } from '../../evidence/cluster/workloads/ownership.ts';

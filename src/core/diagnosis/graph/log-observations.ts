@@ -1,7 +1,7 @@
 // What the containers of a workload have logged.
 
 import type { ObservationOf } from '../../../contracts/diagnosis/observation.ts';
-import { citeQuery } from '../../../contracts/diagnosis/provenance.ts';
+import { citeQuery } from '../../../views/diagnosis/provenance.ts';
 import { hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { ageSeconds, isReady, listContainers, type PodContainer } from '../../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';

@@ -2,7 +2,7 @@
 
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import {
   type FailureSignature,
   failsAlike,

@@ -1,5 +1,5 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
+import { citeObject, toCitedLine } from '../../../views/diagnosis/provenance.ts';
 import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { listContainerProblems } from '../../evidence/cluster/pods/health.ts';
 import type { ClusterState } from '../../evidence/types.ts';

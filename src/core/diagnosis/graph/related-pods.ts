@@ -1,5 +1,5 @@
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
 import { findSharedTraits, isTelling, type SharedTrait } from '../../evidence/cluster/pods/shared-traits.ts';
 import { describeTemplateChanges } from '../../evidence/cluster/workloads/template-diff.ts';

@@ -1,8 +1,9 @@
 // The pods that a workload lost when a failure began. Often only their events are left, and most of those are not warnings.
 
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
-import { formatTime, type Observation } from '../../../contracts/diagnosis/observation.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { formatTime } from '../../../views/diagnosis/observation.ts';
 import { ageSeconds, findCondition, isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { describeTermination } from '../../evidence/cluster/pods/terminating.ts';
 import { isLongRunning } from '../../evidence/cluster/workloads/kinds.ts';

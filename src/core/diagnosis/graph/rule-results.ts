@@ -1,9 +1,9 @@
 // What the rules for known causes say about each Kubernetes object, and which other objects they hold responsible.
 
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
-import { toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { buildUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
+import { toCitedLine } from '../../../views/diagnosis/provenance.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';

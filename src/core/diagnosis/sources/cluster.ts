@@ -1,9 +1,9 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap, StartingWorkload } from '../../../contracts/diagnosis/diagnosis.ts';
-import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
-import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { isFailedRead, parseGapReason } from '../../../views/diagnosis/gaps.ts';
+import { citeQuery, toEvidenceGap } from '../../../views/diagnosis/provenance.ts';
 import { indexCustomResources } from '../../evidence/cluster/controllers/custom-resources.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';

@@ -2,6 +2,7 @@ import { addSeconds, type Instant, parseInstant } from '../../../contracts/commo
 import type { ClusterStateRecord, DeletedPod } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import type { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import {
   citeObject,
   citeQuery,
@@ -9,8 +10,7 @@ import {
   refersTo,
   toCitedLine,
   toEvidenceGap,
-} from '../../../contracts/diagnosis/provenance.ts';
-import type { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+} from '../../../views/diagnosis/provenance.ts';
 import { findFailedRun, listJobRuns, readCronJob } from '../../evidence/cluster/batch/runs.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';

@@ -2,7 +2,7 @@ import { searchDomain } from '../../../contracts/aws/resource-types/opensearch.t
 import { awsResourceTypes } from '../../../contracts/aws/resource-types/registry.ts';
 import { type AwsKind, type AwsRef, awsKinds } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
-import { compileTrustedPattern } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../text/text.ts';
 
 /** The address of an AWS resource. A hostname does not state the account. */
 export interface AwsAddress {

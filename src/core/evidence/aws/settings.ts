@@ -1,7 +1,8 @@
 import type { AwsResourceChange, AwsSettings } from '../../../contracts/aws/evidence.ts';
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { describeFieldDiff, type FieldDiff } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { describeFieldDiff } from '../../../views/changes/change.ts';
 import { createPseudonymizer } from '../../platform/common/evidence-redactor.ts';
 import { diffObjects } from '../changes/diff.ts';
 import { countBytes, maskState } from '../changes/mask-state.ts';

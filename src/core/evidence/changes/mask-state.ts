@@ -1,5 +1,5 @@
 import { mapChildren } from '../../../contracts/common/json.ts';
-import { sanitizeText } from '../../../contracts/common/text.ts';
+import { sanitizeText } from '../../../text/text.ts';
 import { createEvidenceRedactor, createPseudonymizer } from '../../platform/common/evidence-redactor.ts';
 
 /** Returns the size of a value as JSON. */

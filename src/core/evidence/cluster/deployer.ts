@@ -1,8 +1,8 @@
 // Identifies the tool that deploys a Kubernetes object, from its metadata.
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { findApplier, listFieldManagers } from '../../../contracts/kubernetes/field-managers.ts';
 import type { Deployer } from '../../../contracts/remediation/deployer.ts';
+import { findApplier, listFieldManagers } from '../../../shared/kubernetes/field-managers.ts';
 import { findResourceManager } from './resource-manager.ts';
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';

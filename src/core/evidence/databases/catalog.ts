@@ -1,5 +1,5 @@
 // Says which part of a database's catalog an incident needs, and describes it.
-import { normalizeLine } from '../../../contracts/common/text.ts';
+
 import type {
   CatalogEntry,
   CatalogSection,
@@ -7,6 +7,7 @@ import type {
   DatabaseRead,
 } from '../../../contracts/diagnosis/databases.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
 import { toObjectKey } from '../format.ts';
 import { readContainerLogs } from '../logs/container-log.ts';

@@ -1,14 +1,14 @@
-import { formatCount } from '../../../contracts/common/text.ts';
-import { formatDuration } from '../../../contracts/common/time.ts';
-import {
-  type ConnectionLimit,
-  type DatabaseActivity,
-  type DatabaseRead,
-  type DatabaseSession,
-  formatDatabase,
+import type {
+  ConnectionLimit,
+  DatabaseActivity,
+  DatabaseRead,
+  DatabaseSession,
 } from '../../../contracts/diagnosis/databases.ts';
-import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatCount } from '../../../text/text.ts';
+import { formatDuration } from '../../../views/common/time.ts';
+import { formatDatabase } from '../../../views/diagnosis/databases.ts';
+import type { Provenance } from '../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../finding.ts';
 import { toObjectKey } from '../format.ts';
 import type { ClusterState } from '../types.ts';

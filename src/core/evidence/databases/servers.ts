@@ -1,7 +1,8 @@
 // Finds the databases that some workloads use, and the evidence about them that is missing.
-import { type DatabaseIdentity, type DatabaseRead, formatDatabase } from '../../../contracts/diagnosis/databases.ts';
+import type { DatabaseIdentity, DatabaseRead } from '../../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { formatDatabase } from '../../../views/diagnosis/databases.ts';
 import { getServicesByName, resolveAddress } from '../cluster/network/resolve.ts';
 import { listSelectedWorkloads, selectsWorkload } from '../cluster/network/services.ts';
 import { getWorkloadView } from '../cluster/workloads/workload-view.ts';

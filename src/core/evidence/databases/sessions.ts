@@ -1,7 +1,5 @@
 // Says whose a database's sessions are, and describes them.
 
-import { formatCount, truncateText } from '../../../contracts/common/text.ts';
-import { formatDuration } from '../../../contracts/common/time.ts';
 import type {
   ConnectionLimit,
   DatabaseClient,
@@ -10,6 +8,8 @@ import type {
 } from '../../../contracts/diagnosis/databases.ts';
 import { isKnownBuiltInKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { formatCount, truncateText } from '../../../text/text.ts';
+import { formatDuration } from '../../../views/common/time.ts';
 import { getPodOwner } from '../cluster/nodes/node-pods.ts';
 import { getTopLevelOwner } from '../cluster/scheduling/pending-demand.ts';
 import { formatObjectRef } from '../finding.ts';

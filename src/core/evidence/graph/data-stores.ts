@@ -1,5 +1,5 @@
 import type { Container, KubeObject, PodTemplate, Service } from '../../../contracts/kubernetes/core.ts';
-import { getRepository, parseImage } from '../../../contracts/kubernetes/image.ts';
+import { getRepository, parseImage } from '../../../shared/kubernetes/image.ts';
 import { listBackendWorkloads, listSelectedWorkloads } from '../cluster/network/services.ts';
 import type { LogSignal } from '../logs/signal.ts';
 import { memoizeByLists } from '../state/list-cache.ts';

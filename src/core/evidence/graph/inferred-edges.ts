@@ -1,6 +1,6 @@
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { resolveAddress } from '../cluster/network/resolve.ts';
 import { listServicePods, listWorkloadSummaries } from '../cluster/network/services.ts';
 import { getWorkloadView } from '../cluster/workloads/workload-view.ts';

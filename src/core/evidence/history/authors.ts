@@ -1,8 +1,8 @@
 import type { Change, FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { readWrittenFields } from '../../../contracts/kubernetes/field-managers.ts';
+import { readWrittenFields } from '../../../shared/kubernetes/field-managers.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { findResourceManager } from '../cluster/resource-manager.ts';

@@ -1,13 +1,15 @@
 import type { DeploymentReport } from '../../../contracts/api/changes.ts';
-import { describeCredential, type Principal } from '../../../contracts/auth/principal.ts';
+import type { Principal } from '../../../contracts/auth/principal.ts';
 import type { Change } from '../../../contracts/changes/change.ts';
-import { isSafeRevision, shortenRevision } from '../../../contracts/changes/commits.ts';
+import { isSafeRevision } from '../../../contracts/changes/commits.ts';
 import type { DeployedRelease, DeploymentUsage } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { identifyRepository, RepositoryId } from '../../../contracts/gitops/repository.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { sanitizeLine } from '../../../text/text.ts';
+import { describeCredential } from '../../../views/auth/principal.ts';
+import { shortenRevision } from '../../../views/changes/commits.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';

@@ -1,6 +1,7 @@
-import { type Recording, summarizeGaps } from '../../../contracts/changes/history.ts';
+import type { Recording } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
+import { summarizeGaps } from '../../../views/changes/history.ts';
 import { limitChanges } from '../../platform/access/tenancy/project-changes.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

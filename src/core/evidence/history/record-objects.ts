@@ -1,9 +1,10 @@
 import pMap from 'p-map';
-import { type Change, summarizeDiff } from '../../../contracts/changes/change.ts';
+import type { Change } from '../../../contracts/changes/change.ts';
 import type { Baseline, ChangeCount, HistoryGap, ObjectVersions } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { summarizeDiff } from '../../../views/changes/change.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Write } from '../../platform/ports/storage.ts';

@@ -1,7 +1,7 @@
 import type { UnreadableTarget } from '../../../contracts/api/backlog.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { indexes } from '../../platform/store/keys.ts';

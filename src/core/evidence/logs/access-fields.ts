@@ -1,5 +1,5 @@
 // The fields that only some access logs have: who sent a request, with which method, and how long its answer took.
-import { compileTrustedPattern } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../text/text.ts';
 import type { LogEntry } from './entries.ts';
 
 /** A user agent starts with a product and its version. Mendgate's has no version. */

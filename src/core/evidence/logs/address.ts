@@ -1,4 +1,4 @@
-import { compileTrustedPattern, findMatches } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, findMatches } from '../../../text/text.ts';
 import { getSchemePort } from '../cluster/network/address.ts';
 
 /** The host and port that a log line mentions. Either may be absent. */

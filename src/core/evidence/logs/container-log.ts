@@ -1,6 +1,6 @@
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeQuery, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { ageSeconds, listContainers, type PodContainer } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
 import { memoizeByObject, memoizeByState } from '../state/list-cache.ts';

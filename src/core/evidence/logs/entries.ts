@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
-import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { probeUserAgent } from '../../../contracts/probes/own-requests.ts';
+import { compileTrustedPattern, sanitizeText } from '../../../text/text.ts';
 import { parseJsonLogLine, unwrapJsonRecord } from './json-line.ts';
 import { detectLogLevel, findLevelName, isFatalLevel, type LogLevel } from './level.ts';
 import { shortenQuote } from './quote.ts';

@@ -1,6 +1,6 @@
 import type { Instant } from '../../../contracts/common/time.ts';
-import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
+import { formatUtcMinute } from '../../../views/common/time.ts';
+import type { Provenance } from '../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../finding.ts';
 import type { LogLine } from './container-log.ts';
 import { type LogEntry, summarizeEntry } from './entries.ts';

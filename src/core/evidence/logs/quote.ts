@@ -1,6 +1,6 @@
 // Shortens an error message without losing its decisive part.
 
-import { compileTrustedPattern } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../text/text.ts';
 import { orderedSignatures } from './signatures/registry.ts';
 
 const gap = ' … ';

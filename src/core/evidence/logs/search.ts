@@ -1,5 +1,5 @@
-import { citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeQuery, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { ageSeconds, buildLogQueries, listContainers } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
 import type { Evidence } from '../finding.ts';

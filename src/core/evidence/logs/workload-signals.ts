@@ -1,5 +1,5 @@
-import { citeObject, citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { listWorkloadSummaries } from '../cluster/network/services.ts';
 import {
   ageSeconds,

@@ -1,5 +1,5 @@
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import { formatMillicores } from '../format.ts';
 
 const formatNumber = (value: number): string =>

@@ -1,6 +1,6 @@
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import { citeSignals } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import { citeSignals } from '../../../views/diagnosis/provenance.ts';
 import { forWorkload, type WorkloadView } from '../cluster/workloads/workload-view.ts';
 import type { Detection, Evidence, NoFinding } from '../finding.ts';
 import { memoizeByState } from '../state/list-cache.ts';

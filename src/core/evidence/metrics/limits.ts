@@ -2,7 +2,7 @@
 
 import { minLimitShare } from '../../../contracts/diagnosis/observation.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../types.ts';
 import type { MetricChange } from './changes.ts';

@@ -1,4 +1,4 @@
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
 import { computeBaseline } from './metric.ts';
 

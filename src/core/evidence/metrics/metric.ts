@@ -1,7 +1,7 @@
 import { medianAbsoluteDeviation, median as medianOf } from 'simple-statistics';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
-import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
 import { isKnownMetric, type MetricName, normalizeSeries } from './definitions.ts';
 import { findSeriesEnd } from './series-end.ts';
 

@@ -1,5 +1,5 @@
-import { citeSignals } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import { citeSignals } from '../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../finding.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import { type Baseline, computeBaseline } from './metric.ts';

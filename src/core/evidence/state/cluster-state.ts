@@ -6,11 +6,11 @@ import {
   type QueryResult,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FailedRead } from '../../../contracts/diagnosis/evidence.ts';
-import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
-import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { getKindGroup, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import { isFailedRead, parseGapReason } from '../../../views/diagnosis/gaps.ts';
+import { citeQuery, toEvidenceGap } from '../../../views/diagnosis/provenance.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
 import { collectedNamespaces } from '../types.ts';
 import { getListCacheKey, memoizeByObject } from './list-cache.ts';

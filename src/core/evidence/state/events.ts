@@ -1,6 +1,6 @@
 import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '../../../contracts/common/time.ts';
-import { citeObject, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { citeObject, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { cutAroundReason } from '../logs/quote.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { compareStrings } from './cluster-state.ts';

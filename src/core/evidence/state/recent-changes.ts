@@ -1,5 +1,5 @@
-import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../finding.ts';
 import type { ClusterState } from '../types.ts';
 

@@ -1,7 +1,7 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
+import { parseGapReason } from '../../../views/diagnosis/gaps.ts';
 
 /**
  * Whether a gap's reason is that the evidence was never collected, as opposed to a failed read.

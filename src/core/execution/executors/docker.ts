@@ -1,8 +1,8 @@
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { type ContainerState, isStopped } from '../../../contracts/probes/observations.ts';
-import { formatMebibytes } from '../../../contracts/probes/report.ts';
 import type { DockerStep } from '../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
+import { formatMebibytes } from '../../../views/probes/report.ts';
 import { type ExecutionContext, type Executor, isResultUnknown, type StepResult } from './executor.ts';
 
 type Change = DockerStep['change'];

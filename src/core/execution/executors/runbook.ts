@@ -1,8 +1,8 @@
 import { NotSentError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import { type Confirmation, stopChoices } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, RunbookPlanStep } from '../../../contracts/remediation/step.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { renderDiff } from '../../planning/diff.ts';
 import { type BoundCommand, prepareCommand } from '../../planning/runbooks/commands/prepare.ts';
 import { assessResponse, createLiveLog } from '../../planning/runbooks/commands/response.ts';

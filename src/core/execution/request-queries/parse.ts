@@ -2,9 +2,9 @@
 // each slot, see which clusters they are from, and take a counter that does not exist yet for zero.
 import { parser } from '@prometheus-io/lezer-promql';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { RequestQueries } from '../../../contracts/probes/request-queries.ts';
 import type { ProbeSettings } from '../../../contracts/probes/settings.ts';
+import { truncateText } from '../../../text/text.ts';
 import { compilePattern, createPatternBudget } from '../../platform/common/patterns.ts';
 import type { CounterQueries, CounterTerm } from '../../platform/ports/evidence-sources.ts';
 

@@ -1,6 +1,6 @@
 // What follows a check, given its verdict and the phase of the verification. Doubt never writes: only `worse` rolls back.
 
-import { addSeconds, formatDuration } from '../../../contracts/common/time.ts';
+import { addSeconds } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Recovery, Remediation, StopRequest } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback, isUndoneByUser } from '../../../contracts/remediation/step.ts';
@@ -13,6 +13,7 @@ import {
   mayHaveHelped,
   type Verification,
 } from '../../../contracts/remediation/verification.ts';
+import { formatDuration } from '../../../views/common/time.ts';
 import { hasEndedByItself } from './credit.ts';
 import { canWatch } from './measure.ts';
 import { recheckSeconds } from './schedule.ts';

@@ -1,8 +1,8 @@
 // The sentences that explain a verdict.
 
-import { formatCount } from '../../../contracts/common/text.ts';
-import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
+import { formatCount } from '../../../text/text.ts';
+import { formatDuration } from '../../../views/common/time.ts';
 import type { Disturbance } from './controls.ts';
 import { type Course, isUnreadable } from './course.ts';
 import { hasPassed, type Run } from './rule.ts';

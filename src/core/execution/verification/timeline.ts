@@ -1,7 +1,7 @@
 // The measurements of one indicator: how they are recorded, selected and kept within a size.
 import { sum } from 'simple-statistics';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
+import { truncateText } from '../../../text/text.ts';
 import type { Count } from './significance.ts';
 
 type Timeline = readonly Measurement[];

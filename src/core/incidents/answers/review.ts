@@ -1,10 +1,10 @@
 // An incident goes on without the model if that is busy or unavailable. The model reviews it later.
 
-import { addPeriod } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { emptyReasoning, type ReasoningNote } from '../../../contracts/llm/reasoning.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { addPeriod } from '../../../text/text.ts';
 import type { AppliedInvestigation } from '../../llm/investigation/findings.ts';
 import { deferReview, queueReview } from '../../llm/investigation/turns.ts';
 import { findOpinion, findRecommended, hasLlmFinding } from '../../planning/opinions.ts';

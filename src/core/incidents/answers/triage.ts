@@ -2,11 +2,11 @@
 // separate request, for which nothing waits.
 
 import type { IncidentDetails } from '../../../contracts/api/incidents.ts';
-import { addPeriod } from '../../../contracts/common/text.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { isSettled } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { type CitedText, emptyReasoning, type LlmTriage, type Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { addPeriod } from '../../../text/text.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { hashJson } from '../../platform/store/hash.ts';

@@ -1,7 +1,8 @@
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import { type DatabaseRead, formatDatabase } from '../../../contracts/diagnosis/databases.ts';
+import type { DatabaseRead } from '../../../contracts/diagnosis/databases.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { formatDatabase } from '../../../views/diagnosis/databases.ts';
 import { loadClusterState } from '../../diagnosis/collect/load.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';

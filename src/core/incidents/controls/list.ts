@@ -1,7 +1,6 @@
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
 import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
@@ -10,6 +9,7 @@ import type { ActionCall, SourcedCall, Target } from '../../../contracts/remedia
 import { isHealthyAgain, type Proposal, type Remediation } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { isStillMeasured, type Verification } from '../../../contracts/remediation/verification.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { loadIncidentOperations } from '../../execution/operation-records.ts';

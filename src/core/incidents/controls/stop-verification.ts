@@ -1,9 +1,10 @@
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
-import { describeStopRequest, type StopVerificationRequest } from '../../../contracts/incidents/control.ts';
+import type { StopVerificationRequest } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { StopRequest } from '../../../contracts/remediation/remediation.ts';
+import { sanitizeLine } from '../../../text/text.ts';
+import { describeStopRequest } from '../../../views/incidents/control.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { buildAuthorization } from '../../approvals/authorizations.ts';
 import { castVote } from '../../approvals/tally.ts';

@@ -1,6 +1,5 @@
 import { stringify } from 'yaml';
 import type { AwsEvent, AwsEvidence } from '../../../contracts/aws/evidence.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import {
   type ClusterStateRecord,
   formatQuery,
@@ -10,6 +9,7 @@ import {
 import { EvidenceType } from '../../../contracts/incidents/evidence.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { KubeEvent, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { describeResourceChange } from '../../evidence/aws/settings.ts';
 
 /** An evidence item whose text is rendered on demand, because a record can have thousands of objects. */

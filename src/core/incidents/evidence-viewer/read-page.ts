@@ -1,17 +1,13 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
-import { sanitizeLine, sanitizeText } from '../../../contracts/common/text.ts';
 import { compareByTime } from '../../../contracts/common/time.ts';
 import { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import {
-  type EvidenceItem,
-  type EvidenceItemQuery,
-  type EvidencePage,
-  selectLines,
-} from '../../../contracts/incidents/evidence.ts';
+import type { EvidenceItem, EvidenceItemQuery, EvidencePage } from '../../../contracts/incidents/evidence.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getProjectLimit, type Principal } from '../../../contracts/tenancy/project.ts';
+import { sanitizeLine, sanitizeText } from '../../../text/text.ts';
+import { selectLines } from '../../../views/incidents/evidence.ts';
 import { limitReads } from '../../llm/investigation/reads/reader.ts';
 import { resolveReadScope } from '../../llm/investigation/reads/scope.ts';
 import { listProjects } from '../../platform/access/tenancy/projects.ts';

@@ -3,7 +3,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { DiagnosisInput, IncidentSnapshot, type MeasuredFix } from '../../../contracts/incidents/snapshot.ts';
-import { getMeasuredTitle } from '../../../contracts/remediation/verification.ts';
+import { getMeasuredTitle } from '../../../views/remediation/verification.ts';
 import { loadIncidentOperations } from '../../execution/operation-records.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

@@ -1,9 +1,5 @@
-import { capitalize, toSentence, truncateText } from '../../../contracts/common/text.ts';
-import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
-import { describeRunners } from '../../../contracts/decision/runners.ts';
-import { describeStopRequest } from '../../../contracts/incidents/control.ts';
-import { getFixNote, isReportedFix } from '../../../contracts/incidents/fix-report.ts';
-import { getPlanLabel, hasEnded, stepLabels, verdictLabels } from '../../../contracts/incidents/lifecycle.ts';
+import { compareByTime } from '../../../contracts/common/time.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
   compareOperations,
@@ -16,6 +12,12 @@ import {
 } from '../../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { getRollbackId, hasFixFailed } from '../../../contracts/remediation/verification.ts';
+import { capitalize, toSentence, truncateText } from '../../../text/text.ts';
+import { formatUtcMinute } from '../../../views/common/time.ts';
+import { describeRunners } from '../../../views/decision/runners.ts';
+import { describeStopRequest } from '../../../views/incidents/control.ts';
+import { getFixNote, isReportedFix } from '../../../views/incidents/fix-report.ts';
+import { getPlanLabel, stepLabels, verdictLabels } from '../../../views/incidents/lifecycle.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { describeRollbackResult } from '../../execution/verification/rollback.ts';

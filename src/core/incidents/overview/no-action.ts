@@ -1,8 +1,9 @@
 // Words the conclusion that nothing needs doing, for an incident and for a diagnosis without one.
-import { nameResource } from '../../../contracts/common/resource.ts';
-import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
+
 import type { Finding, IdleResource } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import { addPeriod, toSentence } from '../../../text/text.ts';
+import { nameResource } from '../../../views/common/resource.ts';
 
 /** Says why the alert of an idle resource fires, and what shows that the resource is healthy. */
 export const explainIdleResource = ({

@@ -1,20 +1,17 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { formatLocation } from '../../../contracts/aws/resources.ts';
-import { formatResource, isAwsResource, nameResource } from '../../../contracts/common/resource.ts';
-import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
-import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
-import {
-  type Exhibit,
-  formatFindingTitle,
-  formatIncidentTitle,
-  type IncidentOverview,
-} from '../../../contracts/incidents/overview.ts';
+import type { Exhibit, IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { addPeriod, toSentence } from '../../../text/text.ts';
+import { formatLocation } from '../../../views/aws/resources.ts';
+import { formatResource, nameResource } from '../../../views/common/resource.ts';
+import { isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
+import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
+import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
 import { excerpt, getCauseContext, listsChangesOnly } from './cause.ts';

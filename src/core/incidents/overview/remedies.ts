@@ -1,7 +1,7 @@
 // Says what a user can do about a finding that no plan fixes.
 
-import { toSentence } from '../../../contracts/common/text.ts';
 import type { Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { toSentence } from '../../../text/text.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';

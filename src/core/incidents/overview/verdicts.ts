@@ -1,8 +1,8 @@
 // What an overview says about the verdict on a fix. A verdict's own message can quote logs, so only users get it.
 
-import { formatDuration } from '../../../contracts/common/time.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import type { Assessment } from '../../../contracts/remediation/verification.ts';
+import { formatDuration } from '../../../views/common/time.ts';
 import { measuresWork, noWorkMeasured } from '../../execution/verification/messages.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 

@@ -1,14 +1,14 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
-import { formatObservation } from '../../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { findRunbookUrl } from '../../../contracts/incidents/matching-page.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Chunk } from '../../../contracts/knowledge/document.ts';
 import type { SearchHit, SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
 import type { Reasoning, ReasoningNote } from '../../../contracts/llm/reasoning.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { truncateText } from '../../../text/text.ts';
+import { formatObservation } from '../../../views/diagnosis/observation.ts';
+import { findRunbookUrl } from '../../../views/incidents/matching-page.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { type AlertPage, findAlertPage } from '../../knowledge/alert-page.ts';

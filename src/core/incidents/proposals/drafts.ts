@@ -1,7 +1,7 @@
 import pMap from 'p-map';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { truncateText } from '../../../text/text.ts';
 import { findRecommended } from '../../planning/opinions.ts';
 import { omitRepeatedWrites } from '../../planning/same-writes.ts';
 import { isRecordOf, selectFindingsToPlan } from '../../planning/select-findings.ts';

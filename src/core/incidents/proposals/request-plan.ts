@@ -1,10 +1,10 @@
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { PlanRequest } from '../../../contracts/incidents/control.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { isHealthyAgain, type PlanSource, type Remediation } from '../../../contracts/remediation/remediation.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { deriveApprovalId } from '../../approvals/requests.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';

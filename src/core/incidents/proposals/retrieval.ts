@@ -1,9 +1,10 @@
 // What the two steps that search the knowledge base for an incident have in common.
-import { formatCount } from '../../../contracts/common/text.ts';
+
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { AuditEntryDraft } from '../../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { formatCount } from '../../../text/text.ts';
 import { buildSystemEntry } from '../../platform/store/commit.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';

@@ -1,11 +1,11 @@
 // After "Still failing", the next plan also undoes the earlier fix, so that useless changes do not pile up.
 
 import { undoActionId } from '../../../contracts/changes/revert.ts';
-import { joinSentences } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getRiskRank, type Plan } from '../../../contracts/remediation/plan.ts';
 import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { joinSentences } from '../../../text/text.ts';
 import { versionPath } from '../../actions/patch.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { checkLivePlan } from '../../planning/live-state.ts';

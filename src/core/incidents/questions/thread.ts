@@ -4,7 +4,7 @@ import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { compareByTime, type Instant } from '../../../contracts/common/time.ts';
 import { listSubmittedRequests, type Question, type QuestionRequest } from '../../../contracts/llm/question.ts';
-import { describeSubmitter } from '../../../contracts/remediation/submission.ts';
+import { describeSubmitter } from '../../../views/remediation/submission.ts';
 import { formatApprovalName } from '../../approvals/requests.ts';
 import { noSecrets, noSigner, submitDecision } from '../../approvals/submit.ts';
 import { coversPlan } from '../../platform/access/tenancy/plans.ts';

@@ -1,7 +1,7 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
-import { isFailedRead, isSourceFailure } from '../../../contracts/diagnosis/gaps.ts';
 import type { Answer } from '../../../contracts/incidents/rediagnosis.ts';
+import { isFailedRead, isSourceFailure } from '../../../views/diagnosis/gaps.ts';
 import { type DiagnosisResult, isDecisive } from '../../diagnosis/result.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { isUncollected } from '../../evidence/state/uncollected.ts';

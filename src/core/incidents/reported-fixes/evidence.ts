@@ -1,15 +1,17 @@
 // Compares the state before a user's fix with the present one.
 
 import { isOwnManager } from '../../../contracts/changes/change.ts';
-import { type ChangeView, listDiffLines } from '../../../contracts/changes/report.ts';
+import type { ChangeView } from '../../../contracts/changes/report.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { formatResource, type Resource } from '../../../contracts/common/resource.ts';
-import { normalizeLine, truncateText } from '../../../contracts/common/text.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import { compareByTime, type Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Precondition } from '../../../contracts/remediation/plan.ts';
 import { type FieldChange, listPatches, type PatchStep } from '../../../contracts/remediation/step.ts';
+import { normalizeLine, truncateText } from '../../../text/text.ts';
+import { listDiffLines } from '../../../views/changes/report.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { diffFields, findTarget } from '../../actions/edit.ts';
 import { hasFieldValue } from '../../actions/patch.ts';
 import { loadClusterState } from '../../diagnosis/collect/load.ts';

@@ -1,8 +1,9 @@
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine, sanitizeLine } from '../../../contracts/common/text.ts';
-import { findFixReportObstacle, maxFixNoteLength } from '../../../contracts/incidents/fix-report.ts';
+import { maxFixNoteLength } from '../../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { normalizeLine, sanitizeLine } from '../../../text/text.ts';
+import { findFixReportObstacle } from '../../../views/incidents/fix-report.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { cleanRemark } from '../../approvals/comments.ts';
 import { isSimulatedIncident } from '../../learning/fixes.ts';

@@ -1,4 +1,4 @@
-import { readWithinLimit } from '../../../contracts/common/streams.ts';
+import { readWithinLimit } from '../../../shared/common/streams.ts';
 import { invalidFile } from './document.ts';
 
 /** A file's content, in pieces of any size. */

@@ -1,4 +1,4 @@
-import { sanitizeText } from '../../../contracts/common/text.ts';
+import { sanitizeText } from '../../../text/text.ts';
 import { maskVariableWords } from '../../platform/common/variable-words.ts';
 import { getFileName, type ParseResult, type Section, toParseError } from './document.ts';
 

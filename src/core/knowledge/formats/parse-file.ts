@@ -1,5 +1,5 @@
-import { normalizeLine, sanitizeText } from '../../../contracts/common/text.ts';
 import type { FileFormat } from '../../../contracts/knowledge/format.ts';
+import { normalizeLine, sanitizeText } from '../../../text/text.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
 import { type Bytes, decodeHead, decodeText, mib, readAll, withHead } from './bytes.ts';

@@ -1,6 +1,6 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { EmbeddingRun, EmbeddingStatus, KnowledgeMessage } from '../../../contracts/knowledge/ingestion.ts';
-import { getPassageText } from '../../../contracts/knowledge/text.ts';
+import { getPassageText } from '../../../shared/knowledge/text.ts';
 import type { IndexedChunk } from '../../platform/ports/knowledge.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';

@@ -1,5 +1,5 @@
 import type { Chunk } from '../../../contracts/knowledge/document.ts';
-import { getHeading, splitCamelCase, splitWords } from '../../../contracts/knowledge/text.ts';
+import { getHeading, splitCamelCase, splitWords } from '../../../shared/knowledge/text.ts';
 import { getFileName } from '../formats/document.ts';
 
 /** Words that may be joined by `_`, `-`, `.` or `:`. */

@@ -1,7 +1,7 @@
 import type { Chunk } from '../../../contracts/knowledge/document.ts';
 import type { SearchHit } from '../../../contracts/knowledge/search.ts';
 import type { KnowledgeSettings, RetrievalProfile } from '../../../contracts/knowledge/settings.ts';
-import { splitWords } from '../../../contracts/knowledge/text.ts';
+import { splitWords } from '../../../shared/knowledge/text.ts';
 import type { Embedding, SearchCandidates, SimilarityScale } from '../../platform/ports/knowledge.ts';
 import { matchIdentifiers } from './identifiers.ts';
 import type { Relevance } from './relevance.ts';

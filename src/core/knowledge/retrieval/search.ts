@@ -1,7 +1,7 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { DocumentType, isSampleDocument } from '../../../contracts/knowledge/document.ts';
 import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
-import { getPassageText, getQueryTerms, splitCamelCase } from '../../../contracts/knowledge/text.ts';
+import { getPassageText, getQueryTerms, splitCamelCase } from '../../../shared/knowledge/text.ts';
 import type {
   Embedder,
   IndexedChunk,

@@ -8,7 +8,7 @@ import {
   headingWeight,
   splitCamelCase,
   splitWords,
-} from '../../../contracts/knowledge/text.ts';
+} from '../../../shared/knowledge/text.ts';
 import type { TermCounts } from '../../platform/ports/knowledge.ts';
 
 /** The terms of a query that say what it is about. */

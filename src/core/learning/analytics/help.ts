@@ -1,12 +1,13 @@
 import pMap from 'p-map';
 import { type HelpReport, IncidentResult } from '../../../contracts/api/analytics.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { isRequestedRun } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { getStatusName, isSettled } from '../../../contracts/incidents/lifecycle.ts';
+import { isSettled } from '../../../contracts/incidents/lifecycle.ts';
 import { type Episode, hasEndedSymptom } from '../../../contracts/learning/episode.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
-import { isTestIncident } from '../../../contracts/setup/test-alert.ts';
+import { isRequestedRun } from '../../../views/incidents/filter.ts';
+import { getStatusName } from '../../../views/incidents/lifecycle.ts';
+import { isTestIncident } from '../../../views/setup/test-alert.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, indexes, prefixes } from '../../platform/store/keys.ts';
 import { iterateList, listItems } from '../../platform/store/read.ts';

@@ -1,26 +1,21 @@
 import type { IncidentDurations } from '../../../contracts/api/analytics.ts';
 import type { IncidentDetails } from '../../../contracts/api/incidents.ts';
-import { formatAwsLocation, formatResource } from '../../../contracts/common/resource.ts';
-import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { describeRunners } from '../../../contracts/decision/runners.ts';
-import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
-import { getFixNote } from '../../../contracts/incidents/fix-report.ts';
-import {
-  attemptLabels,
-  findVerdictLabel,
-  getStatusName,
-  hasEnded,
-  incidentLabels,
-} from '../../../contracts/incidents/lifecycle.ts';
-import { formatIncidentTitle } from '../../../contracts/incidents/overview.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed, hasWorked } from '../../../contracts/learning/episode.ts';
-import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
-import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { getOrigin } from '../../../contracts/remediation/plan.ts';
 import { isHealthyAgain } from '../../../contracts/remediation/remediation.ts';
 import { isSuggested } from '../../../contracts/remediation/step.ts';
+import { normalizeLine, sanitizeText, truncateText } from '../../../text/text.ts';
+import { formatAwsLocation, formatResource } from '../../../views/common/resource.ts';
+import { describeRunners } from '../../../views/decision/runners.ts';
+import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
+import { getFixNote } from '../../../views/incidents/fix-report.ts';
+import { attemptLabels, findVerdictLabel, getStatusName, incidentLabels } from '../../../views/incidents/lifecycle.ts';
+import { formatIncidentTitle } from '../../../views/incidents/overview.ts';
+import { formatRate, formatSeconds } from '../../../views/learning/format.ts';
+import { opinionLabel } from '../../../views/llm/opinion.ts';
 import { getFixTitle } from '../fix-title.ts';
 import { getCauseTitle } from './titles.ts';
 

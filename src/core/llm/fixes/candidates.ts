@@ -1,17 +1,12 @@
 // The fixes of the rules, as a model sees and names them.
 
 import { isRevertAction } from '../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { ProposedStep } from '../../../contracts/llm/investigation.ts';
-import {
-  type ActionCall,
-  describeInput,
-  type Plan,
-  type SourcedCall,
-  type Target,
-} from '../../../contracts/remediation/plan.ts';
+import type { ActionCall, Plan, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
+import { formatResource } from '../../../views/common/resource.ts';
+import { describeInput } from '../../../views/remediation/plan.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';

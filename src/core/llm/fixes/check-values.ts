@@ -1,8 +1,8 @@
 // Refuses a typed step whose new text has a name that a command could not have either.
 
-import { formatWords } from '../../../contracts/commands/shell.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatWords } from '../../../views/commands/shell.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { listPlaceholders } from '../../actions/masked-text.ts';
 import type { PlanEffect } from '../../actions/safety/effect.ts';

@@ -5,8 +5,9 @@ import { type Change, type FieldDiff, formatFieldPath } from '../../../contracts
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import type { Suspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
-import { formatResource, isAwsResource } from '../../../contracts/common/resource.ts';
+import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findWorkload, getRevisions } from '../../actions/workloads/workload.ts';
 import { toUndoCall } from '../../diagnosis/causes/changes/suspect-change.ts';

@@ -2,10 +2,10 @@
 // structure, so that no text of a model or a log can pose as either.
 
 import editDistance from 'damerau-levenshtein';
-import { formatResource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PlanInput, Target } from '../../../contracts/remediation/plan.ts';
+import { truncateText } from '../../../text/text.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { listReferences } from '../../actions/consumers.ts';
 import { findTarget, listKnown } from '../../actions/edit.ts';
 import type { FieldPatch } from '../../actions/patch-object.ts';

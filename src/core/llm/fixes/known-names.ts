@@ -5,8 +5,8 @@
 import ipaddr from 'ipaddr.js';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { truncateText } from '../../../text/text.ts';
 import { findObject } from '../../actions/safety/effect.ts';
 import { isComment, listAssignments } from '../../actions/safety/effects/assignments.ts';
 import { endsLikeFile } from '../../actions/safety/effects/file-names.ts';

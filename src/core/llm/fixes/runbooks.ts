@@ -2,10 +2,10 @@
 
 import pMap from 'p-map';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../../contracts/runbooks/definition.ts';
 import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findAction } from '../../actions/registry.ts';
 import { splitName } from '../../actions/safety/effects/assignments.ts';

@@ -1,5 +1,5 @@
 // Spends the room of a first request by relevance.
-import { formatCount } from '../../../contracts/common/text.ts';
+import { formatCount } from '../../../text/text.ts';
 import type { ToolResult } from './reads/reader.ts';
 import { joinLines } from './render.ts';
 

@@ -1,21 +1,18 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import {
-  type AlertQuery,
-  type AlertSeries,
-  appendUnit,
-  describeOnset,
-  formatThreshold,
-} from '../../../contracts/alerts/query.ts';
-import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
+import type { AlertQuery, AlertSeries } from '../../../contracts/alerts/query.ts';
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
-import { type CitedLine, formatWithDiff } from '../../../contracts/diagnosis/evidence.ts';
-import { formatWithResource, type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Comments } from '../../../contracts/incidents/comments.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
 import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { sanitizeLine, truncateText } from '../../../text/text.ts';
+import { appendUnit, describeOnset, formatThreshold } from '../../../views/alerts/query.ts';
+import { formatWithDiff } from '../../../views/diagnosis/evidence.ts';
+import { formatWithResource, toQuote } from '../../../views/diagnosis/observation.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../evidence/metrics/series-end.ts';
 import { mayQuoteLogs } from '../../knowledge/log-documents.ts';

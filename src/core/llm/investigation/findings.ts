@@ -1,10 +1,10 @@
 import type { LlmSettings } from '../../../contracts/config/llm.ts';
 import type { Diagnosis, Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
-import { isUnexplained } from '../../../contracts/diagnosis/gaps.ts';
-import { refersTo } from '../../../contracts/diagnosis/provenance.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import type { Opinion } from '../../../contracts/remediation/plan.ts';
+import { isUnexplained } from '../../../views/diagnosis/gaps.ts';
+import { refersTo } from '../../../views/diagnosis/provenance.ts';
 import { isSameTarget } from '../../evidence/format.ts';
 import { mergeFindings } from '../../planning/merge-findings.ts';
 import { isFix, selectRuleFindings } from '../../planning/opinions.ts';

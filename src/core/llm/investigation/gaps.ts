@@ -1,5 +1,5 @@
-import { addPeriod } from '../../../contracts/common/text.ts';
 import type { Observation } from '../../../contracts/llm/investigation.ts';
+import { addPeriod } from '../../../text/text.ts';
 import { sanitizeReply } from './validate.ts';
 
 const maxNotes = 3;

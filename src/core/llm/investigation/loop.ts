@@ -1,9 +1,9 @@
 import { parseJson } from '../../../contracts/common/json.ts';
-import { addPeriod, normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type LlmFailure, transientReasons } from '../../../contracts/llm/call.ts';
 import type { AgentLimit, ConversationEntry, ConversationParent } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
+import { addPeriod, normalizeLine } from '../../../text/text.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { FailedCompletion, ToolSpec } from '../../platform/ports/llm.ts';

@@ -1,6 +1,6 @@
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { Observation } from '../../../contracts/llm/investigation.ts';
-import { listLines } from '../../../contracts/llm/lines.ts';
+import { listLines } from '../../../shared/llm/lines.ts';
 import { selectEntries } from './conversation.ts';
 import { digestObservation } from './quotations.ts';
 import { toObservations } from './run-calls.ts';

@@ -2,10 +2,10 @@
 import * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import { isRecord } from '../../../contracts/common/json.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
-import { formatForModel } from '../../../contracts/llm/lines.ts';
+import { formatForModel } from '../../../shared/llm/lines.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import type { ChatMessage, Completion, ToolSpec } from '../../platform/ports/llm.ts';
 import { countJsonBytes, type Prompt } from '../client.ts';
 import { describeReplyFormat, parseModelJson, toJsonSchema } from '../structured-output.ts';

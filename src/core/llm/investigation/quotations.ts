@@ -1,7 +1,7 @@
 import type { Quotation } from '../../../contracts/diagnosis/evidence.ts';
 import { maxQuoteLength, type Observation, type Statement } from '../../../contracts/llm/investigation.ts';
-import { listLines } from '../../../contracts/llm/lines.ts';
-import { normalizeQuote } from '../../../contracts/llm/quotes.ts';
+import { listLines } from '../../../shared/llm/lines.ts';
+import { normalizeQuote } from '../../../shared/llm/quotes.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 
 /** A shorter part of a line would match almost any observation. */

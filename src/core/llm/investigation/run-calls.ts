@@ -1,10 +1,10 @@
 import type * as z from 'zod';
 import { formatIssues, toMendgateError } from '../../../contracts/common/errors.ts';
 import { isRecord } from '../../../contracts/common/json.ts';
-import { normalizeLine, normalizeText, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
+import { normalizeLine, normalizeText, sanitizeText, truncateText } from '../../../text/text.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { maskPersonalData } from '../../platform/common/masking.ts';
 import { redactText } from '../../platform/common/redaction.ts';

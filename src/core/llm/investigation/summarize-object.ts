@@ -1,8 +1,8 @@
 // Shows as much of an object as a model needs to suspect a setting, and to write an edit of it.
 import { isRecord, mapChildren } from '../../../contracts/common/json.ts';
-import { truncateText } from '../../../contracts/common/text.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { truncateText } from '../../../text/text.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { listFields, omitDefaults } from './render.ts';

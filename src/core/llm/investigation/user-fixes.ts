@@ -1,9 +1,10 @@
-import { truncateText } from '../../../contracts/common/text.ts';
-import { getAuthor } from '../../../contracts/decision/steps.ts';
-import { formatUserFix, type RecalledFix } from '../../../contracts/learning/user-fix.ts';
+import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
 import type { Observation } from '../../../contracts/llm/investigation.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import { safetyLevelLabels, summarizeSafety } from '../../../contracts/remediation/safety.ts';
+import { truncateText } from '../../../text/text.ts';
+import { getAuthor } from '../../../views/decision/steps.ts';
+import { formatUserFix } from '../../../views/learning/user-fix.ts';
+import { safetyLevelLabels, summarizeSafety } from '../../../views/remediation/safety.ts';
 
 const maxLength = 2000;
 

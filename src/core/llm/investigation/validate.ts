@@ -1,11 +1,11 @@
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
-import { addPeriod, normalizeLine } from '../../../contracts/common/text.ts';
 import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { formatObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Stopgap } from '../../../contracts/remediation/plan.ts';
+import { addPeriod, normalizeLine } from '../../../text/text.ts';
 import { findAction } from '../../actions/registry.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { findPodFailure, llmAnalyzer } from '../../diagnosis/llm-precondition.ts';

@@ -1,6 +1,6 @@
-import { addPeriod, truncateText } from '../../../contracts/common/text.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Remediation } from '../../../contracts/remediation/remediation.ts';
+import { addPeriod, truncateText } from '../../../text/text.ts';
 import { deriveApprovalId, isOpen } from '../../approvals/requests.ts';
 import { buildRestartRow } from '../../incidents/restart.ts';
 import { keys } from '../../platform/store/keys.ts';

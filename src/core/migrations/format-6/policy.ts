@@ -1,6 +1,6 @@
 // A policy can say which actions are never exempt from its rollback requirements.
 
-import { isEarlierDefaultList } from '../../../contracts/remediation/irreversible-actions.ts';
+import { isEarlierDefaultList } from '../../../shared/remediation/irreversible-actions.ts';
 import { convertBody, type Migration } from '../migration.ts';
 
 interface Setting {

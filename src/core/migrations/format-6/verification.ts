@@ -1,7 +1,6 @@
 // A verification stores its phase. Format 6 derived that from the verdict and from the workflow's position.
 // It also left the verdict and the incident's document as they were when a problem had returned.
 
-import { toSentence } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { defaultWatchSeconds } from '../../../contracts/config/settings.ts';
 import {
@@ -11,6 +10,7 @@ import {
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { toSentence } from '../../../text/text.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import type { Conversion, ConversionContext, Migration } from '../migration.ts';

@@ -3,7 +3,6 @@ import {
   type ChannelHealth,
   type ChannelSpec,
   type ChannelStatus,
-  formatDestination,
   getCredentialType,
 } from '../../../contracts/channels/channel.ts';
 import type { SlackApp } from '../../../contracts/channels/slack.ts';
@@ -11,6 +10,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
 import type { ConnectionTest } from '../../../contracts/connectors/connection.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { formatDestination } from '../../../views/channels/channel.ts';
 import { type Change, commitChange, requireCredentialOfType } from '../../platform/access/connections/connections.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';

@@ -8,7 +8,7 @@ import type {
 } from '../../../contracts/channels/delivery.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
-import type { AnyRequest } from '../../../contracts/remediation/request.ts';
+import type { AnyRequest } from '../../../shared/remediation/request.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { toRequestFields } from '../../approvals/views.ts';
 import { isUnseenEscalation } from '../../incidents/status.ts';

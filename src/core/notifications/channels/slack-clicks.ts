@@ -1,13 +1,13 @@
 import { toDecisionFields } from '../../../contracts/api/approvals.ts';
-import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { formatPlanLocation } from '../../../contracts/decision/change.ts';
-import { listRemarks } from '../../../contracts/decision/remarks.ts';
-import { formatEntry } from '../../../contracts/decision/section.ts';
-import { safetyLevelLabels, summarizeSafety } from '../../../contracts/remediation/safety.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
+import { describeCredential } from '../../../views/auth/principal.ts';
+import { formatPlanLocation } from '../../../views/decision/change.ts';
+import { listRemarks } from '../../../views/decision/remarks.ts';
+import { formatEntry } from '../../../views/decision/section.ts';
+import { safetyLevelLabels, summarizeSafety } from '../../../views/remediation/safety.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { loadCommentCount } from '../../approvals/comments.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';

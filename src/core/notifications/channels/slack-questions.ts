@@ -1,4 +1,3 @@
-import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import { type SlackApp, SlackMention, type SlackReply } from '../../../contracts/channels/slack.ts';
@@ -6,6 +5,7 @@ import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { QuestionRequest } from '../../../contracts/llm/question.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
+import { describeCredential } from '../../../views/auth/principal.ts';
 import { canApprove } from '../../approvals/approvers.ts';
 import { loadQuestion, type QuestionRef } from '../../incidents/questions/store.ts';
 import { askQuestion } from '../../incidents/questions/thread.ts';

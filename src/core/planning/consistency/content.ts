@@ -1,9 +1,9 @@
 // Whether the parts of one step agree with what it sends.
 
 import type { PatchOp } from '../../../contracts/common/json.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep, PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { buildGuardedPatch, passesPatchTests } from '../../actions/patch.ts';
 import { isTest, isTested, readExcerpt } from '../../actions/patch-excerpt.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';

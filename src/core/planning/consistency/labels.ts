@@ -2,7 +2,6 @@
 
 import { invertChange } from '../../../contracts/aws/changes.ts';
 import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { getRiskRank, type Plan, type Risk } from '../../../contracts/remediation/plan.ts';
 import { listCalls, sequenceActionId } from '../../../contracts/remediation/sequence.ts';
 import {
@@ -12,6 +11,7 @@ import {
   targetsCluster,
   unwrapGitStep,
 } from '../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { containerActions } from '../../actions/containers.ts';
 import { readExcerpt } from '../../actions/patch-excerpt.ts';
 import { findAction } from '../../actions/registry.ts';

@@ -1,14 +1,9 @@
 // The mildest rating that the safety check can have given to some steps, whatever the state of the cluster was.
 
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import {
-  listOpenWarnings,
-  SafetyLevel,
-  type SafetyRuleId,
-  safetyLevelLabels,
-  summarizeSafety,
-} from '../../../contracts/remediation/safety.ts';
+import { listOpenWarnings, SafetyLevel, type SafetyRuleId } from '../../../contracts/remediation/safety.ts';
 import { isTrusted } from '../../../contracts/remediation/value-source.ts';
+import { safetyLevelLabels, summarizeSafety } from '../../../views/remediation/safety.ts';
 import { checkSafety, safetyRules } from '../../actions/safety/check-safety.ts';
 import type { PlanEffect } from '../../actions/safety/effect.ts';
 import { isIncrease } from '../../actions/safety/effects/amounts.ts';

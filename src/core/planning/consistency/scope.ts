@@ -2,10 +2,10 @@
 
 import { awsSetActionId } from '../../../contracts/aws/changes.ts';
 import { isRevertAction } from '../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
 import { commandActionId } from '../../../contracts/remediation/command.ts';
 import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
 import { type KubernetesStep, type PlanStep, unwrapGitStep } from '../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../views/common/resource.ts';
 import { type Action, listRules } from '../../actions/action.ts';
 import { findAction, listCallParts } from '../../actions/registry.ts';
 import { isFieldEdit, listEffects } from '../../actions/safety/effects/effects.ts';

@@ -1,9 +1,10 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { findApplier } from '../../../contracts/kubernetes/field-managers.ts';
-import { nameDeployer, type Overwrite } from '../../../contracts/remediation/deployer.ts';
+import type { Overwrite } from '../../../contracts/remediation/deployer.ts';
 import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { findApplier } from '../../../shared/kubernetes/field-managers.ts';
+import { nameDeployer } from '../../../views/remediation/deployer.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { attachPullRequests, type PlanningPorts, planKeepSteps, proofSeconds } from '../gitops/plan-pull-requests.ts';

@@ -3,11 +3,11 @@ import { addSeconds, type Instant, parseInstant } from '../../../contracts/commo
 import type { SourceChange } from '../../../contracts/gitops/source.ts';
 import { toApiObject } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { listFieldManagers } from '../../../contracts/kubernetes/field-managers.ts';
 import type { Deployer, Overwrite } from '../../../contracts/remediation/deployer.ts';
 import type { HelmChange } from '../../../contracts/remediation/helm.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../../contracts/remediation/step.ts';
+import { listFieldManagers } from '../../../shared/kubernetes/field-managers.ts';
 import { applyChanges, changesPodTemplate } from '../../actions/patch.ts';
 import { findDeployer } from '../../evidence/cluster/deployer.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';

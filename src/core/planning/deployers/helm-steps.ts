@@ -2,10 +2,11 @@
 import type { Json } from '../../../contracts/common/json.ts';
 import type { SourceChange } from '../../../contracts/gitops/source.ts';
 import { toApiObject } from '../../../contracts/kubernetes/any-kind.ts';
-import { nameDeployer, type Overwrite, type UndeclaredStep } from '../../../contracts/remediation/deployer.ts';
-import { describeHelmChange } from '../../../contracts/remediation/helm.ts';
+import type { Overwrite, UndeclaredStep } from '../../../contracts/remediation/deployer.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { type GitStep, isUserStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { nameDeployer } from '../../../views/remediation/deployer.ts';
+import { describeHelmChange } from '../../../views/remediation/helm.ts';
 import { readExcerpt } from '../../actions/patch-excerpt.ts';
 import { renderDiff } from '../diff.ts';
 import { toGitStep } from '../managed-objects.ts';

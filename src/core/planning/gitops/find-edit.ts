@@ -1,11 +1,12 @@
 // Finds and proves the edit for a pull request. It reads the repository, so it runs in a parser process.
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
-import { type Assignment, formatEffect, type SourceEdit } from '../../../contracts/gitops/source.ts';
+import type { Assignment, SourceEdit } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { createsObject } from '../../../contracts/remediation/step.ts';
+import { sanitizeLine, truncateText } from '../../../text/text.ts';
+import { formatEffect } from '../../../views/gitops/source.ts';
 import { listCredentials } from '../../actions/credentials.ts';
 import { isDistinctive } from '../../platform/common/evidence-redactor.ts';
 import { defineRepositoryTask } from '../../platform/common/parser-task.ts';

@@ -3,7 +3,7 @@ import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
 import type { SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../shared/kubernetes/image.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { readField } from '../source-changes.ts';

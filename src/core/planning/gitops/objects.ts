@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { Json } from '../../../contracts/common/json.ts';
 import type { GitOpsKind, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../shared/kubernetes/image.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { cannotEdit } from './sources/checkout.ts';
 

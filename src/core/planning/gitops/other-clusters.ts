@@ -1,9 +1,9 @@
 // Several clusters can deploy the same files. The Argo CD or Flux objects that do so need not be in any repository.
 
 import pMap from 'p-map';
-import { isFailedRead } from '../../../contracts/diagnosis/gaps.ts';
 import { type GitOpsKind, gitOpsKinds } from '../../../contracts/gitops/source.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { isFailedRead } from '../../../views/diagnosis/gaps.ts';
 import { toGapReason } from '../../diagnosis/collect/run-queries.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';

@@ -1,4 +1,3 @@
-import { shortenRevision } from '../../../contracts/changes/commits.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { Assignment, PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
@@ -16,6 +15,7 @@ import {
   type PlanStep,
 } from '../../../contracts/remediation/step.ts';
 import { isTrusted } from '../../../contracts/remediation/value-source.ts';
+import { shortenRevision } from '../../../views/changes/commits.ts';
 import { renderedEffects } from '../../actions/safety/rules/rendered-effects.ts';
 import { createEmptyState } from '../../evidence/state/cluster-state.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';

@@ -1,16 +1,12 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
-import { addPeriod, joinSentences, sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
-import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
-import {
-  formatEffect,
-  type PlannedPullRequest,
-  type RenderedEffect,
-  type SourceEdit,
-} from '../../../contracts/gitops/source.ts';
+import type { PlannedPullRequest, RenderedEffect, SourceEdit } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { opinionLabel } from '../../../contracts/llm/opinion.ts';
 import { listAllSteps } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { addPeriod, joinSentences, sanitizeLine, truncateText } from '../../../text/text.ts';
+import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
+import { formatEffect } from '../../../views/gitops/source.ts';
+import { opinionLabel } from '../../../views/llm/opinion.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository, PullRequest } from '../../platform/ports/git.ts';

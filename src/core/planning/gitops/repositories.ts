@@ -4,7 +4,6 @@ import type { ConnectionTest } from '../../../contracts/connectors/connection.ts
 import { RenderProgram } from '../../../contracts/gitops/rendering.ts';
 import {
   type ConnectRepositoryRequest,
-  describeUses,
   everyProject,
   identifyRepository,
   parseGitUrl,
@@ -15,6 +14,7 @@ import {
   type SourceMapping,
 } from '../../../contracts/gitops/repository.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { describeUses } from '../../../views/gitops/repository.ts';
 import { assertProjects } from '../../platform/access/tenancy/projects.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

@@ -1,7 +1,6 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import { Resource } from '../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { type ConnectionInfo, connectionTypesByRequest } from '../../../contracts/connectors/request.ts';
 import {
   type ActionCall,
@@ -14,6 +13,7 @@ import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts
 import { hasRollback, isImpliedStep, leaveToUser } from '../../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { renderDiff } from '../diff.ts';

@@ -1,8 +1,8 @@
 import type { RE2JS } from 're2js';
 import type { Json } from '../../../contracts/common/json.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { PlanInput } from '../../../contracts/remediation/plan.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../../contracts/runbooks/definition.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { compilePattern as compileBoundedPattern } from '../../platform/common/patterns.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { attempt, createResolver, createRunbookError, type Resolver, type Scalar, type Variables } from './template.ts';

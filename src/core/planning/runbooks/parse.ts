@@ -1,13 +1,9 @@
 import { type Document, isMap, isNode, isScalar, visit } from 'yaml';
 import type * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { controlCharacters, normalizeLine } from '../../../contracts/common/text.ts';
-import {
-  formatRunbookProblem,
-  maxRunbookLength,
-  RunbookDefinition,
-  type RunbookProblem,
-} from '../../../contracts/runbooks/definition.ts';
+import { maxRunbookLength, RunbookDefinition, type RunbookProblem } from '../../../contracts/runbooks/definition.ts';
+import { controlCharacters, normalizeLine } from '../../../text/text.ts';
+import { formatRunbookProblem } from '../../../views/runbooks/definition.ts';
 import { parseYamlDocument } from '../../platform/common/parse-yaml.ts';
 import { findLiteralCredential } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';

@@ -1,7 +1,8 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
-import { listRunbookSections, type RunbookStep } from '../../../contracts/runbooks/definition.ts';
+import type { RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import type { RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
+import { listRunbookSections } from '../../../views/runbooks/definition.ts';
 
 /** Comparing takes time quadratic in the number of changed lines. */
 const maxChangedLines = 2000;

@@ -1,11 +1,11 @@
 import type { RunbookDetails, SavedRunbook, SaveRunbookRequest } from '../../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine, truncateText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { listRunbookSteps, type RunbookDefinition, type RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import type { Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
 import { type AccessScope, isInScope } from '../../../contracts/tenancy/project.ts';
+import { normalizeLine, truncateText } from '../../../text/text.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

@@ -2,7 +2,7 @@ import { type ASTNode, Environment } from '@marcbachmann/cel-js';
 import { LRUCache } from 'lru-cache';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Json, parseTrustedJson } from '../../../contracts/common/json.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { compilePattern, createPatternBudget, estimatePatternCost } from './patterns.ts';
 
 const maxSourceLength = 8192;

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
-import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { redactionSecretName } from '../../../contracts/deployment/clusters.ts';
+import { compileTrustedPattern, sanitizeText } from '../../../text/text.ts';
 import type { Cluster, Clusters } from '../ports/cluster.ts';
 import type { Secrets } from '../ports/configuration.ts';
 import type { EvidenceRedactor } from '../ports/evidence-sources.ts';

@@ -4,10 +4,10 @@
 import { stringify } from 'yaml';
 import { type Json, mapChildren, type PatchOp } from '../../../contracts/common/json.ts';
 import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
-import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
 import type { PlannedPullRequest, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import { mergeSpans, replaceSpans, type Span } from '../../../text/spans.ts';
 import { hideDeclaredSecrets, isIdentityField, isOtherObject } from './other-kinds.ts';
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';

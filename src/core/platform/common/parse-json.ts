@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../text/text.ts';
 
 /** Formats a path in a payload, such as `alerts[3].labels.pod`. */
 export function formatFieldPath(path: readonly PropertyKey[]): string {

@@ -2,7 +2,7 @@
 
 import { mapChildren } from '../../../contracts/common/json.ts';
 import { hasPlaceholder } from '../../../contracts/common/placeholders.ts';
-import { mergeSpans, replaceSpans } from '../../../contracts/common/spans.ts';
+import { mergeSpans, replaceSpans } from '../../../text/spans.ts';
 import { blankIgnoredText, findSecrets } from './secrets/find-secrets.ts';
 import {
   classifyName,

@@ -1,6 +1,6 @@
 import type { Severity } from '../../../contracts/alerts/alert.ts';
-import { rankSeverity } from '../../../contracts/incidents/urgency.ts';
 import { getRiskRank, type Risk } from '../../../contracts/remediation/plan.ts';
+import { rankSeverity } from '../../../views/incidents/urgency.ts';
 import type { Key } from '../ports/storage.ts';
 import { hashJson } from './hash.ts';
 

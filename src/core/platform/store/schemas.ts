@@ -61,7 +61,6 @@ import {
   type RequestBase,
   ResourceLock,
 } from '../../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../../contracts/remediation/request.ts';
 import { TemporaryChange } from '../../../contracts/remediation/temporary-change.ts';
 import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
@@ -99,6 +98,7 @@ import {
 import { Projects } from '../../../contracts/tenancy/project.ts';
 import { Tenants } from '../../../contracts/tenancy/tenant.ts';
 import { UserStepRequest } from '../../../contracts/user-steps/request.ts';
+import type { AnyRequest } from '../../../shared/remediation/request.ts';
 import type { Item, Key, Write } from '../ports/storage.ts';
 import { approvalOrderPrefix, getBudgetDay, indexes, listByAge } from './keys.ts';
 

@@ -1,5 +1,5 @@
-import { compileTrustedPattern } from '../../../contracts/common/text.ts';
 import type { ProgramRule } from '../../../contracts/config/guard.ts';
+import { compileTrustedPattern } from '../../../text/text.ts';
 
 interface Option {
   name: string;

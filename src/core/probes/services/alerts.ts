@@ -1,9 +1,9 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { ManifestStatus } from '../../../contracts/api/services.ts';
-import { normalizeLine, normalizeText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Issue, ProbeReport, ServiceResult } from '../../../contracts/probes/report.ts';
 import { FailureLevel, manifestLocationPrefix, type ServiceFailure } from '../../../contracts/probes/schedule.ts';
+import { normalizeLine, normalizeText } from '../../../text/text.ts';
 import { computeFingerprint } from '../../alerts/fingerprint.ts';
 import { queueAlerts } from '../../alerts/incoming.ts';
 import { alertLimits } from '../../alerts/normalize.ts';

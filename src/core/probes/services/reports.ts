@@ -1,9 +1,9 @@
 import pMap from 'p-map';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
 import { ProbeReport, type ServiceResult } from '../../../contracts/probes/report.ts';
 import type { Enhancement, ProbeRunRecord, ScheduleState } from '../../../contracts/probes/schedule.ts';
+import { normalizeLine } from '../../../text/text.ts';
 import { isJobOverdue } from '../../platform/common/job-timeout.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store, Write } from '../../platform/ports/storage.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { DeleteObjectsCommand, ListObjectsV2Command, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';
 import * as z from 'zod';
 import { getAwsErrorName } from '../../../adapters/aws/errors.ts';
-import { getConsoleCacheControl, getConsoleContentType } from '../../../contracts/deployment/console.ts';
+import { getConsoleCacheControl, getConsoleContentType } from '../../../shared/deployment/console.ts';
 import { CustomResourceEvent, sendResponse } from './custom-resource.ts';
 
 const UploadEvent = CustomResourceEvent.extend({ ResourceProperties: z.object({ Bucket: z.string().min(1) }) });

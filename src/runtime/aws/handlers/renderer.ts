@@ -1,6 +1,6 @@
 import { openPrograms } from '../../../adapters/renderer/programs.ts';
 import { servePrograms } from '../../../adapters/renderer/remote.ts';
-import { keepActiveEvent } from '../../../contracts/deployment/keep-active.ts';
+import { keepActiveEvent } from '../../../shared/deployment/keep-active.ts';
 
 /** Creates the handler that runs the programs of the function's layer, which Lambda mounts in /opt. */
 export function createRendererHandler() {

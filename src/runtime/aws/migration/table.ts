@@ -8,7 +8,6 @@ import { createDynamoStore } from '../../../adapters/store/dynamodb/store.ts';
 import { initializeTable, readTableFormat, type TableAccess } from '../../../adapters/store/dynamodb/table-format.ts';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
-import { joinSentences, toSentence } from '../../../contracts/common/text.ts';
 import { Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
 import { listStoppedExecutions, type RestartRow } from '../../../core/incidents/restart.ts';
@@ -16,6 +15,7 @@ import { buildReplacements, listMigratedTypes, type MigrationSource } from '../.
 import type { Item, Key, Store } from '../../../core/platform/ports/storage.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
 import { prefixes } from '../../../core/platform/store/keys.ts';
+import { joinSentences, toSentence } from '../../../text/text.ts';
 import { concurrency, emptyJournal, listWritten, openOriginal, writeWithJournal } from './journal.ts';
 
 const Marker = z.object({

@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { ulid } from 'ulid';
 import { systemClock, systemTimer } from '../../../adapters/shared/system-clock.ts';
 import { ClusterLocation, identifyClusters } from '../../../contracts/deployment/clusters.ts';
-import { isRecording, isRecordingOf } from '../../../contracts/llm/recording.ts';
 import type { Inventory } from '../../../core/platform/ports/cluster.ts';
 import type { Site } from '../../../core/platform/ports/configuration.ts';
 import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { Clock, IdGenerator, Timer } from '../../../core/platform/ports/time.ts';
+import { isRecording, isRecordingOf } from '../../../shared/llm/recording.ts';
 import { readClusterFile } from './cluster-file.ts';
 import { memoizePort } from './factory.ts';
 

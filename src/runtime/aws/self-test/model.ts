@@ -1,9 +1,9 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { CheckWarning } from '../../../contracts/deployment/self-test.ts';
 import type { LlmTier } from '../../../contracts/llm/call.ts';
-import { describeTestCall } from '../../../contracts/llm/call.ts';
 import { checkTier } from '../../../core/llm/check.ts';
 import type { Store } from '../../../core/platform/ports/storage.ts';
+import { describeTestCall } from '../../../views/llm/call.ts';
 import { type Check, turnedOffError } from './check.ts';
 
 /** Keeps the call out of the budget, the usage report and the health status. */

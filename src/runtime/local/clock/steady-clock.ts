@@ -1,6 +1,7 @@
 import type { Database } from '../../../adapters/store/sqlite/database.ts';
-import { formatDuration, type Instant, toInstant } from '../../../contracts/common/time.ts';
+import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
+import { formatDuration } from '../../../views/common/time.ts';
 import { shiftDeadlines } from './shift-deadlines.ts';
 
 /** The host's two clocks, in milliseconds. */

@@ -7,7 +7,7 @@ import {
   getConsoleCacheControl,
   getConsoleContentType,
   isConsolePath,
-} from '../../../contracts/deployment/console.ts';
+} from '../../../shared/deployment/console.ts';
 import { findPackageRoot } from '../package-root.ts';
 
 /** Static file handler for the web console. */

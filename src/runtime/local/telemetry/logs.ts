@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import type { DestinationStream, destination } from 'pino';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../contracts/common/text.ts';
-import { serviceName } from '../../../contracts/deployment/metrics.ts';
+import { serviceName } from '../../../shared/deployment/metrics.ts';
+import { sanitizeLine } from '../../../text/text.ts';
 import {
   createLog,
   type Log,

@@ -4,14 +4,14 @@ import type { Database } from '../../../adapters/store/sqlite/database.ts';
 import { addToMetricTotal, readMetricTotals, readQueueStatistics } from '../../../adapters/store/sqlite/metrics.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
+import type { Clock } from '../../../core/platform/ports/time.ts';
 import {
   listSeries,
   type MetricName,
   metricCatalog,
   metricNames,
   metricPrefix,
-} from '../../../contracts/deployment/metrics.ts';
-import type { Clock } from '../../../core/platform/ports/time.ts';
+} from '../../../shared/deployment/metrics.ts';
 import { type Log, logFailure } from '../../telemetry/logger.ts';
 import { getAgeSeconds, recordStoredState } from '../../telemetry/store.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';

@@ -9,8 +9,8 @@ import { parse, stringify } from 'yaml';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
-import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import { type GitOpsKind, gitOpsKinds } from '../../../../src/contracts/gitops/source.ts';
+import { getPatchToCommit } from '../../../../src/views/commands/render.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
 import {
   type ControlPlane,

@@ -1,6 +1,6 @@
 // The script behind the emulator's Bedrock. It exercises the protocol and the wiring, not the quality of answers.
 import { crc32 } from 'node:zlib';
-import { splitWords } from '../../../../src/contracts/knowledge/text.ts';
+import { splitWords } from '../../../../src/shared/knowledge/text.ts';
 import {
   answerWith,
   buildStatement,

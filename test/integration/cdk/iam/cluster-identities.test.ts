@@ -23,7 +23,14 @@ async function listRequestedIdentities(id: FunctionId): Promise<string[]> {
     format: 'esm',
     packages: 'external',
     // The executors' client serves two identities. The executor method that is called selects one.
-    external: ['./src/contracts/*', './src/runtime/*', './src/core/execution/executors/kubernetes/client.ts'],
+    external: [
+      './src/text/*',
+      './src/contracts/*',
+      './src/shared/*',
+      './src/views/*',
+      './src/runtime/*',
+      './src/core/execution/executors/kubernetes/client.ts',
+    ],
   });
   const code = outputFiles[0]?.text ?? '';
   const methods = capture(code, /\b(?:executor\d*|getExecutor\(\w+\))\.(dryRun|execute|rollBack)\b/g);

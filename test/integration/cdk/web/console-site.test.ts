@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { rewriteFunctionCode } from '../../../../lib/web/console-site.ts';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
-import { buildConsoleHeaders, consolePaths } from '../../../../src/contracts/deployment/console.ts';
+import { buildConsoleHeaders, consolePaths } from '../../../../src/shared/deployment/console.ts';
 import {
   findResources,
   getLogicalId,

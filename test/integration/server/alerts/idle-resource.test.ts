@@ -1,8 +1,8 @@
 // @module-tag slow
 // An alert on missing data, without a model.
 import { expect, test } from 'vitest';
-import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { getStatusName } from '../../../../src/views/incidents/lifecycle.ts';
 import { addSeries, type Edit, editReport } from '../../../support/aws-report-edits.ts';
 import { collectReport, readReport } from '../../../support/aws-reports.ts';
 import { startReportServer } from '../../../support/server/aws-report.ts';

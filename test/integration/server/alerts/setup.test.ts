@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { createApiClient } from '../../../../src/cli/client/api-client.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import { runTestAlert } from '../../../../src/contracts/setup/test-alert.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { runTestAlert } from '../../../../src/views/setup/test-alert.ts';
 import { type FakeSeries, startFakePrometheus } from '../../../support/fakes/fake-prometheus.ts';
 import { setUpSlack } from '../../../support/server/channels.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { openResource } from '../../../../src/core/incidents/collect/readers.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { recordChanges } from '../../../../src/core/steps/record-changes.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval, type TestUserName, tenant } from '../../../support/server/test-server.ts';
 

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { startDemoServer, startOutage } from '../../../support/server/demo.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 

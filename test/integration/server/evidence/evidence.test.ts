@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import { EvidencePage, formatEvidence } from '../../../../src/contracts/incidents/evidence.ts';
+import { EvidencePage } from '../../../../src/contracts/incidents/evidence.ts';
 import { storeState } from '../../../../src/core/incidents/collect/shared-read.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { formatEvidence } from '../../../../src/views/incidents/evidence.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { addClient, administer, type Client, shop } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';

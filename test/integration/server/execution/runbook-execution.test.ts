@@ -3,13 +3,13 @@
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import { describeSteps } from '../../../../src/contracts/decision/steps.ts';
 import { loadIncidentOperations } from '../../../../src/core/execution/operation-records.ts';
 import { migrateItem } from '../../../../src/core/migrations/migrate.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { incidentPartition, keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas, upsertItem } from '../../../../src/core/platform/store/schemas.ts';
+import { describeSteps } from '../../../../src/views/decision/steps.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import type { PendingRequest } from '../../../support/server/pending-approvals.ts';

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
-import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
+import { getStatusName } from '../../../../src/views/incidents/lifecycle.ts';
 import { countSeconds, createRequestCounter } from '../../../support/builders/request-counter.ts';
 import { setMemory, startWithModel } from '../../../support/llm/model-server.ts';
 

@@ -2,10 +2,10 @@
 // What the model is told about earlier plans, and what follows if it concludes something other than a fix.
 
 import { describe, expect, test } from 'vitest';
-import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { loadOverview } from '../../../../src/core/incidents/details.ts';
 import { describePlans } from '../../../../src/core/llm/plan-history.ts';
+import { getStatusName } from '../../../../src/views/incidents/lifecycle.ts';
 import { buildStatement, buildStep, commandStep, patchStep } from '../../../support/llm/agent-script.ts';
 import { formatNotices, type ModelOptions, setMemory, startWithModel } from '../../../support/llm/model-server.ts';
 import { addChannel, startReceiver } from '../../../support/server/channels.ts';

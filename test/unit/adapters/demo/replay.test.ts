@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { toRecording } from '../../../../src/adapters/demo/model/recording.ts';
 import { selectReply } from '../../../../src/adapters/demo/model/replay.ts';
 import { createLlm } from '../../../../src/adapters/llm/llm.ts';
-import { formatForModel } from '../../../../src/contracts/llm/lines.ts';
-import { isRecordingOf } from '../../../../src/contracts/llm/recording.ts';
 import type { ChatMessage } from '../../../../src/core/platform/ports/llm.ts';
+import { formatForModel } from '../../../../src/shared/llm/lines.ts';
+import { isRecordingOf } from '../../../../src/shared/llm/recording.ts';
 
 const call = (name: string, input: object): ChatMessage => ({
   role: 'assistant',

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { formatUnexplained } from '../../../../src/cli/output/evidence-gaps.ts';
 import { formatEvidence } from '../../../../src/cli/output/finding.ts';
-import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
-import { citeObject, toCitedLine } from '../../../../src/contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { buildUnexplainedGap } from '../../../../src/views/diagnosis/gaps.ts';
+import { citeObject, toCitedLine } from '../../../../src/views/diagnosis/provenance.ts';
 import { kubeletStoppedCondition, node } from '../../../support/builders/nodes.ts';
 import {
   collectedAt,

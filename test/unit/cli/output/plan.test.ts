@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { formatPlan, formatRequest } from '../../../../src/cli/output/plan.ts';
 import { getFormatOptions } from '../../../../src/cli/output/screen.ts';
-import { toApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
+import { toApprovalDetails } from '../../../../src/views/api/approvals.ts';
 
 const plan: Plan = {
   title: 'Restart cache',

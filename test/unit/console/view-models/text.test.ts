@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseDiff, toDisplayLine, toDisplayText } from '../../../../console/view-models/text.ts';
-import { controlCharacters } from '../../../../src/contracts/common/text.ts';
+import { controlCharacters } from '../../../../src/text/text.ts';
 
 const esc = String.fromCharCode(27);
 const rightToLeft = String.fromCharCode(0x202e);

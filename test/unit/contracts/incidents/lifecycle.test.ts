@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
-import { getPlanLabel } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { getPlanLabel } from '../../../../src/views/incidents/lifecycle.ts';
 import { watchTransitions } from '../../../support/server/transitions.ts';
 
 test.each([

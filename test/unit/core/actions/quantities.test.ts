@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseQuantity } from '../../../../src/contracts/kubernetes/quantity.ts';
 import { formatMemoryLimit, multiplyQuantity } from '../../../../src/core/actions/quantities.ts';
+import { parseQuantity } from '../../../../src/shared/kubernetes/quantity.ts';
 
 const bytes = (value: number | bigint): bigint => BigInt(value) * 1_000_000_000n;
 

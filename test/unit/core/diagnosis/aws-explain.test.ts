@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import type { AwsEvidence, AwsResourceChange, AwsResourceEvidence } from '../../../../src/contracts/aws/evidence.ts';
-import { formatFieldName } from '../../../../src/contracts/changes/change.ts';
 import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
-import { formatWithDiff } from '../../../../src/contracts/diagnosis/evidence.ts';
-import { formatObservation } from '../../../../src/contracts/diagnosis/observation.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
+import { formatFieldName } from '../../../../src/views/changes/change.ts';
+import { formatWithDiff } from '../../../../src/views/diagnosis/evidence.ts';
+import { formatObservation } from '../../../../src/views/diagnosis/observation.ts';
 import {
   at,
   database,

@@ -1,8 +1,9 @@
 // @module-tag slow
 
 import { describe, expect, test } from 'vitest';
-import { formatObservation, isAtLimit } from '../../../../src/contracts/diagnosis/observation.ts';
+import { isAtLimit } from '../../../../src/contracts/diagnosis/observation.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { formatObservation } from '../../../../src/views/diagnosis/observation.ts';
 import { addSeries, type Edit, editReport, respond } from '../../../support/aws-report-edits.ts';
 import { collectReport, type Report } from '../../../support/aws-reports.ts';
 import { showFirstScreen } from '../../../support/first-screen.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import { formatSourceFailure } from '../../../../src/contracts/diagnosis/gaps.ts';
 import { memoryLeak } from '../../../../src/core/diagnosis/causes/metrics/memory.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { formatSourceFailure } from '../../../../src/views/diagnosis/gaps.ts';
 import { appLog, cluster } from '../../../support/builders/network.ts';
 import { appWithService, repeatedLog } from '../../../support/builders/signals.ts';
 import { buildApps, stateWithTelemetry, timeSeries } from '../evidence/metrics/fixtures.ts';

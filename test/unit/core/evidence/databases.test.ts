@@ -5,12 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadSnapshot } from '../../../../src/adapters/snapshot/reader.ts';
 import { writeSnapshot } from '../../../../src/adapters/snapshot/writer.ts';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import {
-  type DatabaseIdentity,
-  type DatabaseRead,
-  type DatabaseSession,
-  formatDatabase,
-} from '../../../../src/contracts/diagnosis/databases.ts';
+import type { DatabaseIdentity, DatabaseRead, DatabaseSession } from '../../../../src/contracts/diagnosis/databases.ts';
 import type { Project } from '../../../../src/contracts/tenancy/project.ts';
 import { extractAlertContext } from '../../../../src/core/alerts/labels.ts';
 import { collectForAlerts } from '../../../../src/core/diagnosis/on-demand.ts';
@@ -22,6 +17,7 @@ import { createEvidenceRedactor } from '../../../../src/core/platform/common/evi
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { formatDatabase } from '../../../../src/views/diagnosis/databases.ts';
 import { activity, addresses, databaseClients, databasePath } from '../../../support/builders/databases.ts';
 import { app, cluster } from '../../../support/builders/network.ts';
 import { collectedAt as at } from '../../../support/builders/objects.ts';

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
-import { toChangeView } from '../../../../src/contracts/changes/report.ts';
-import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import type { Observation } from '../../../../src/contracts/diagnosis/observation.ts';
-import { describeHeader, explainPlan } from '../../../../src/contracts/incidents/header.ts';
-import { getEventHeading, listExternalLinks } from '../../../../src/contracts/incidents/overview.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
 import { selectObservations } from '../../../../src/core/diagnosis/observations.ts';
 import { maxMessageChars } from '../../../../src/core/evidence/logs/entries.ts';
 import type { OverviewFacts } from '../../../../src/core/incidents/overview/facts.ts';
 import { buildOverview } from '../../../../src/core/incidents/overview/overview.ts';
 import { describeIncidentMessage } from '../../../../src/core/notifications/content.ts';
+import { toChangeView } from '../../../../src/views/changes/report.ts';
+import { buildUnexplainedGap } from '../../../../src/views/diagnosis/gaps.ts';
+import { describeHeader, explainPlan } from '../../../../src/views/incidents/header.ts';
+import { getEventHeading, listExternalLinks } from '../../../../src/views/incidents/overview.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
 const later = '2026-03-01T12:05:00.000Z';

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { readObservations } from '../../../../src/adapters/demo/model/recording.ts';
-import { formatForModel } from '../../../../src/contracts/llm/lines.ts';
 import { investigate } from '../../../../src/core/llm/investigation/agent.ts';
 import { applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { openOfflineLlm } from '../../../../src/runtime/local/llm.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { formatForModel } from '../../../../src/shared/llm/lines.ts';
 import { type AgentInput, buildStatement, callAnswer, scriptAgent } from '../../../support/llm/agent-script.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';

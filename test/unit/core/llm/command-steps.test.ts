@@ -1,7 +1,6 @@
 import { split } from 'shlex';
 import { describe, expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../src/contracts/aws/evidence.ts';
-import { renderCommand } from '../../../../src/contracts/commands/render.ts';
 import type { ConnectionInfo } from '../../../../src/contracts/connectors/request.ts';
 import type { ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
@@ -11,6 +10,7 @@ import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
 import { loadCommandInspector } from '../../../../src/core/policy/command-guard/inspector.ts';
+import { renderCommand } from '../../../../src/views/commands/render.ts';
 import { buildFinding, buildStep, commandStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { guard, guardrails, observations, toSubject } from '../../../support/llm/store-world.ts';
 import { hoursAgo, toRecord } from '../actions/safety/world.ts';

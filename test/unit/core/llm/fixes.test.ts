@@ -3,7 +3,6 @@ import { AwsEvidence } from '../../../../src/contracts/aws/evidence.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { ProposedStep } from '../../../../src/contracts/llm/investigation.ts';
-import { describeInput } from '../../../../src/contracts/remediation/plan.ts';
 import { isUserStep, listRollbackOrder } from '../../../../src/contracts/remediation/step.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
@@ -13,6 +12,7 @@ import { getChangeId } from '../../../../src/core/llm/investigation/reads/change
 import { validateFinding } from '../../../../src/core/llm/investigation/validate.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
+import { describeInput } from '../../../../src/views/remediation/plan.ts';
 import { lambda } from '../../../support/builders/aws.ts';
 import { buildFinding, buildStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { buildStore, guardrails, observations, ordersSettings, toSubject } from '../../../support/llm/store-world.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
-import { Diagnosis, describeEstimate } from '../../../../src/contracts/diagnosis/diagnosis.ts';
+import { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import { type Observation, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
@@ -14,6 +14,7 @@ import { selectRuleFindings } from '../../../../src/core/planning/opinions.ts';
 import { isRecordOf, selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
+import { describeEstimate } from '../../../../src/views/diagnosis/diagnosis.ts';
 import { buildFinding, candidateStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 import { inspector } from '../../../support/llm/store-world.ts';
 

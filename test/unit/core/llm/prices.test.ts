@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { getModelIds } from '../../../../lib/model-ids.ts';
 import { createPriceList } from '../../../../src/adapters/llm/price-list.ts';
-import { parseModelList } from '../../../../src/contracts/llm/bedrock-model.ts';
 import { roundUsd } from '../../../../src/core/llm/cost.ts';
 import { findPrice, type Prices } from '../../../../src/core/llm/prices.ts';
 import type { TokenUsage } from '../../../../src/core/platform/ports/llm.ts';
+import { parseModelList } from '../../../../src/shared/llm/bedrock-model.ts';
 
 const at = '2027-01-01T00:00:00.000Z';
 const profile = 'arn:aws:bedrock:us-east-1:111122223333:application-inference-profile/a1b2c3';

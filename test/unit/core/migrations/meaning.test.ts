@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { readDefaultConfig, readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
-import { mayBeIrreversible } from '../../../../src/contracts/remediation/irreversible-actions.ts';
 import { withActualAutonomy } from '../../../../src/core/learning/autonomy-decisions.ts';
 import { loadContext } from '../../../../src/core/llm/client.ts';
 import { buildReplacements } from '../../../../src/core/migrations/migrate.ts';
@@ -14,6 +13,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
+import { mayBeIrreversible } from '../../../../src/shared/remediation/irreversible-actions.ts';
 import { createTempDir } from '../../../support/process/run-cli.ts';
 import { action } from '../policy/situations.ts';
 

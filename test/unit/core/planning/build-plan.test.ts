@@ -1,6 +1,5 @@
 import { applyPatch } from 'rfc6902';
 import { describe, expect, test } from 'vitest';
-import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import type { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
@@ -9,6 +8,7 @@ import { PatchStep } from '../../../../src/contracts/remediation/step.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
 import { redactPlan } from '../../../../src/core/platform/common/masking.ts';
 import { hasPlaceholder } from '../../../../src/core/platform/common/redaction.ts';
+import { getPatchToCommit } from '../../../../src/views/commands/render.ts';
 import {
   app,
   deployment,

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { renderCommand } from '../../../../src/contracts/commands/render.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { checkPlan } from '../../../../src/core/planning/check-plan.ts';
 import { fetchPlanningState } from '../../../../src/core/planning/live-state.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import { renderCommand } from '../../../../src/views/commands/render.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { guardrails } from '../../../support/builders/actions.ts';
 import { hoursAgo, object, ownedBy, toRecord, toTarget, workload } from '../actions/safety/world.ts';
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { getPatchToCommit } from '../../../../src/contracts/commands/render.ts';
 import type { FieldPath } from '../../../../src/contracts/gitops/source.ts';
 import { Deployment, type KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
@@ -9,6 +8,7 @@ import { diffFields } from '../../../../src/core/actions/edit.ts';
 import { toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { adaptToManagers } from '../../../../src/core/planning/managed-objects.ts';
 import { withField } from '../../../../src/core/planning/source-changes.ts';
+import { getPatchToCommit } from '../../../../src/views/commands/render.ts';
 import { app, deployment } from '../../../support/builders/actions.ts';
 
 const helm = { 'app.kubernetes.io/managed-by': 'Helm' };

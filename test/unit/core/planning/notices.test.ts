@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
-import { describeDecision } from '../../../../src/contracts/decision/view.ts';
-import { describeDryRun } from '../../../../src/contracts/remediation/dry-run.ts';
 import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
 import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { describeDecision } from '../../../../src/views/decision/view.ts';
+import { describeDryRun } from '../../../../src/views/remediation/dry-run.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
 import { listNotices } from '../../../support/notices.ts';
 

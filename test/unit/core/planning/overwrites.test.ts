@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
-import { describeLasting } from '../../../../src/contracts/decision/lasting.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { diffFields } from '../../../../src/core/actions/edit.ts';
 import { toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { addOverwrites } from '../../../../src/core/planning/deployers/overwrites.ts';
 import { withField } from '../../../../src/core/planning/source-changes.ts';
+import { describeLasting } from '../../../../src/views/decision/lasting.ts';
 import { deployment, toState } from '../../../support/builders/actions.ts';
 
 type Metadata = Record<string, Json>;

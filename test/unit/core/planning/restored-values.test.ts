@@ -5,10 +5,10 @@ import { restOfRelease, type Suspect } from '../../../../src/contracts/changes/s
 import { copyAsJson } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { guardrails } from '../../../support/builders/actions.ts';
 import { type Fields, hoursAgo, object, toCluster, toTarget, workload } from '../actions/safety/world.ts';
 

@@ -3,13 +3,13 @@ import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
 import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { checkGuardrails } from '../../../../src/core/planning/guardrails.ts';
 import { filterPlannable, suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { deployment, guardrails, outOfMemory, toRecord } from '../../../support/builders/actions.ts';
 import { object, toTarget } from '../actions/safety/world.ts';
 

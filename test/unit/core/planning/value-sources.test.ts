@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { describeSources, type ValueSource } from '../../../../src/contracts/remediation/value-source.ts';
+import type { ValueSource } from '../../../../src/contracts/remediation/value-source.ts';
 import { isEvidentTypo } from '../../../../src/core/evidence/cluster/configuration/typos.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { describeSources } from '../../../../src/views/remediation/value-source.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { ago, container, crashLoopStatus, service, waiting } from '../../../support/builders/objects.ts';

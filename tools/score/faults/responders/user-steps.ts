@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import type { ApprovalRequestView } from '../../../../src/contracts/api/incidents.ts';
-import { summarizeSafety } from '../../../../src/contracts/remediation/safety.ts';
+import { summarizeSafety } from '../../../../src/views/remediation/safety.ts';
 import { runInShell, type ShellResult } from '../shell.ts';
 import { clusterName, ignoreConflict, type MendgateServer } from './mendgate-server.ts';
 import type { ShownCommand } from './responder.ts';

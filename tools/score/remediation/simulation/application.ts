@@ -1,5 +1,5 @@
 import type { V1Container, V1Pod, V1Probe } from '@kubernetes/client-node';
-import { parseQuantity } from '../../../../src/contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../src/shared/kubernetes/quantity.ts';
 import type { NamespaceView } from './cluster-cache.ts';
 import { appPort, findConnectionError } from './network.ts';
 import {

@@ -1,8 +1,8 @@
 // Reads the few parts of a catalog that can make an application fail without a change in its cluster.
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../../contracts/common/text.ts';
 import type { CatalogSection, CatalogSummary } from '../../../../contracts/diagnosis/databases.ts';
 import type { CatalogSummaryQuery } from '../../../../core/platform/ports/evidence-sources.ts';
+import { normalizeLine } from '../../../../text/text.ts';
 import type { SourceContext } from '../../source.ts';
 import { type Attempt, isTimeout, runAttempts } from '../activity.ts';
 import type { DatabaseConfig } from '../config.ts';

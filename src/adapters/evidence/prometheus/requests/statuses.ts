@@ -1,4 +1,4 @@
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 // Finds the labels that hold the status and the route of a request, and tells what a status means.
 
 /** The labels of one series. */

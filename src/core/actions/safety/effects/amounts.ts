@@ -1,5 +1,5 @@
 // Edits that only change sizes, counts or times.
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { type FieldEdit, isApplicationSetting } from './field-edits.ts';
 
 /** A number that an edit replaces. `factor` is undefined if the units cannot be compared, or a side is not above zero. */

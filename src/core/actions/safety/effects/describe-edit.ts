@@ -1,8 +1,9 @@
 // Says where an edit is and what it changes, in the same words whoever chose its value.
 
 import { changeCause } from '../../../../contracts/changes/revert.ts';
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import { isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { isWithin, listKeys, listValues } from '../../../evidence/changes/fields.ts';
 import { listSelectedLabels } from '../../../evidence/cluster/network/selected-labels.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';

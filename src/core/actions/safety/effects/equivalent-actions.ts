@@ -1,12 +1,12 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
 
 import { revertActionIds } from '../../../../contracts/changes/revert.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { commandActionId } from '../../../../contracts/remediation/command.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { deleteActionId, listCalls, patchActionId } from '../../../../contracts/remediation/sequence.ts';
 import { createsObject, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import { isRestored } from '../../../../contracts/remediation/value-source.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { classAnnotation } from '../../objects/routes.ts';
 import { repeatChange } from '../../workloads/repeat-change.ts';
 import type { Edit, Effect } from './effects.ts';

@@ -1,9 +1,10 @@
 // Changes that widen access. Even a revert or a rule's fix that does so is confirmed, because it may reopen a hole.
 
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
+import { findAccessProtection } from '../../../../shared/kubernetes/protection.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { joinPath, listValueChanges, listValues } from '../../../evidence/changes/fields.ts';
 import { getField } from '../../../evidence/changes/revert.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,7 +1,7 @@
 // Changes that take away pods or endpoints that still serve.
 
 import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { getRepository } from '../../../../shared/kubernetes/image.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isDeletingPvcs } from '../../../evidence/cluster/storage/pvcs.ts';

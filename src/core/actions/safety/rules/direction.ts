@@ -1,7 +1,7 @@
 // Values that move away from what the symptom needs.
 
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { joinPath, listValueChanges } from '../../../evidence/changes/fields.ts';
 import { getRecentTermination, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';

@@ -2,7 +2,7 @@
 
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
 import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { joinPath, listValueChanges } from '../../../evidence/changes/fields.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';

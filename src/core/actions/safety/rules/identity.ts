@@ -1,7 +1,7 @@
 // Changes that give a workload someone else's code, credentials or data.
 
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { getRepository } from '../../../../shared/kubernetes/image.ts';
 import { listValues } from '../../../evidence/changes/fields.ts';
 import { findOtherOwner, type Identity, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';

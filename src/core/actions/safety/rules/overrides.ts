@@ -1,8 +1,8 @@
 // Changes that something else in the cluster would undo or override.
 
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { joinPath, listValueChanges, listValues, toFieldId } from '../../../evidence/changes/fields.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import {

@@ -1,8 +1,8 @@
 // Deleted workloads that do harm when they are created again, because the cluster has changed since.
 
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import { type Deployment, LabelSelector } from '../../../../contracts/kubernetes/core.ts';
 import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { findOtherOwner, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { isDeletingPvcs } from '../../../evidence/cluster/storage/pvcs.ts';

@@ -2,8 +2,8 @@
 
 import type { AwsReference } from '../../../../contracts/aws/evidence.ts';
 import { isPublishing } from '../../../../contracts/aws/resource-types/action.ts';
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import { type AwsStep, listPatches } from '../../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { type AwsView, findAwsView } from '../../../evidence/aws/view.ts';
 import { listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,8 +1,9 @@
 // What a chart or an overlay changes besides the planned fields. Nobody has chosen those values, or checked them.
 
-import { formatEffect, type RenderedEffect } from '../../../../contracts/gitops/source.ts';
+import type { RenderedEffect } from '../../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../../contracts/remediation/step.ts';
 import { isTrusted, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { formatEffect } from '../../../../views/gitops/source.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { escapeHidden } from '../effects/quoting.ts';
 import { confirm, confirmDanger, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';

@@ -1,10 +1,10 @@
 // A restart is routine only if it changes nothing else: it interrupts no writes, repeats no work and brings no new
 // code. The rule `ephemeral-data` checks the files that it deletes.
 
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../../contracts/kubernetes/image.ts';
 import { isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { parseImage } from '../../../../shared/kubernetes/image.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isSidecar } from '../../../evidence/cluster/scheduling/node-resources.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';

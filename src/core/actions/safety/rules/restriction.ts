@@ -1,6 +1,6 @@
 // Limits that do harm when they are restored, because the cluster has changed since.
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { listKnown } from '../../edit.ts';

@@ -1,10 +1,11 @@
 // Returns to an earlier revision, image or schema version that would not help, or would do harm.
 
-import { nameResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Deployment } from '../../../../contracts/kubernetes/core.ts';
-import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { isRestored } from '../../../../contracts/remediation/value-source.ts';
+import { getRepository } from '../../../../shared/kubernetes/image.ts';
+import { nameResource } from '../../../../views/common/resource.ts';
 import { findAwsView } from '../../../evidence/aws/view.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,10 +1,11 @@
 // Shows each restored or derived value that is not routine, be it a setting of an application or of the platform.
 
 import { type BlamedField, restoresHistory, undoActionId } from '../../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../../contracts/common/resource.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
-import { describeSource, isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { truncateText } from '../../../../text/text.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { describeSource } from '../../../../views/remediation/value-source.ts';
 import { listKeys } from '../../../evidence/changes/fields.ts';
 import type { PlanEffect } from '../effect.ts';
 import { describeEdit, isImplied, isReleaseMetadata } from '../effects/describe-edit.ts';

@@ -1,7 +1,8 @@
 // Adding pods, even during a rollout, is routine only for a workload without persistent data.
 
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Deployment, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { findAwsView } from '../../../evidence/aws/view.ts';
 import { hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,9 +1,10 @@
 // Volumes that end with their pod or task. Only a team knows whether their files are needed.
 
 import { awsKinds } from '../../../../contracts/aws/resources.ts';
-import { nameResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listPatches, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { nameResource } from '../../../../views/common/resource.ts';
 import { findAwsView, isViewOf } from '../../../evidence/aws/view.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';

@@ -1,14 +1,10 @@
 // Shows the operations that are not routine, and has the values confirmed that a model, a submitter or a user chose.
 
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
-import {
-  describeSource,
-  isFromCluster,
-  isRestored,
-  isTrusted,
-} from '../../../../contracts/remediation/value-source.ts';
+import { isFromCluster, isRestored, isTrusted } from '../../../../contracts/remediation/value-source.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { describeSource } from '../../../../views/remediation/value-source.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

@@ -1,6 +1,6 @@
-import { isFailedRead } from '../../../../contracts/diagnosis/gaps.ts';
 import { kinds } from '../../../../contracts/kubernetes/core.ts';
 import { targetsCluster } from '../../../../contracts/remediation/step.ts';
+import { isFailedRead } from '../../../../views/diagnosis/gaps.ts';
 import type { PlanEffect } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
 import { listRelatedKinds, listSafetyKinds } from '../evidence.ts';

@@ -1,4 +1,4 @@
-import { formatResource } from '../../../../contracts/common/resource.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { confirm, noteLimit, type SafetyRule, warn } from '../rule.ts';
 
 const objections = {

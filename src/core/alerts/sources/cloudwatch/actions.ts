@@ -1,7 +1,7 @@
 import type { AlarmActions } from '../../../../contracts/alerts/alert.ts';
 import { getNameInAlarmArn } from '../../../../contracts/aws/resources.ts';
-import { normalizeLine } from '../../../../contracts/common/text.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../../text/text.ts';
 import { alertLimits, omitUndefined } from '../../normalize.ts';
 import type { Fields } from '../fields.ts';
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { CloudWatchAlarm } from '../../../../contracts/alerts/alert.ts';
 import { alarmKind } from '../../../../contracts/aws/resources.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../../contracts/common/text.ts';
+import { normalizeLine } from '../../../../text/text.ts';
 import { type AlertContext, extractAlertContext, foldName } from '../../labels.ts';
 import { alertLimits, normalizeLabels, omitUndefined, StringMap } from '../../normalize.ts';
 import { stripPodSuffix } from '../../workload-names.ts';

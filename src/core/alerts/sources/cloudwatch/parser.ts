@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { CloudWatchAlarm, ParsedDelivery } from '../../../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import { normalizeLine, normalizeText } from '../../../../contracts/common/text.ts';
+import { normalizeLine, normalizeText } from '../../../../text/text.ts';
 import { formatFieldPath, toValidationError } from '../../../platform/common/parse-json.ts';
 import { alertLimits, normalizeLabels, omitUndefined, parseAlertTime, StringMap } from '../../normalize.ts';
 import { Fields } from '../fields.ts';

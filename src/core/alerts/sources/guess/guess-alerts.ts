@@ -1,7 +1,7 @@
-import { namedMappings } from '../../../../contracts/alerts/mappings.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isContainer, isRecord } from '../../../../contracts/common/json.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
+import { namedMappings } from '../../../../shared/alerts/mappings.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { toSnakeCase } from '../../../platform/common/secrets/names.ts';
 import { deriveIdFromLabels } from '../../fingerprint.ts';
 import { alertLimits } from '../../normalize.ts';

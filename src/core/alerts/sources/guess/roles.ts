@@ -1,6 +1,6 @@
 // Guesses what each value of a payload means, from the words in its path and from its form.
 
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 import { parseSeverity } from '../../normalize.ts';
 import type { Leaf } from './leaves.ts';
 

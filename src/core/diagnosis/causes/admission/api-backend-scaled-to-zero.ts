@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';

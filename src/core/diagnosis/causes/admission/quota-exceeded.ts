@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findQuotaWithoutRoom } from '../../../evidence/cluster/admission/quotas.ts';
 import { parseQuotaShortages } from '../../../evidence/cluster/admission/rejection-messages.ts';
 import {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import { unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listMissingObjects, type QuotaCountedKind } from '../../../evidence/cluster/admission/missing-objects.ts';
 import { listQuotaUsage, type QuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { formatQuotaShortage, parseQuotaShortages } from '../../../evidence/cluster/admission/rejection-messages.ts';
 import { listRejectedWorkloads, type RejectedWorkload } from '../../../evidence/cluster/admission/rejections.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { EditableLimitRange, toAmount } from '../../../actions/objects/limits.ts';
 import { getAmount } from '../../../actions/workloads/resources.ts';

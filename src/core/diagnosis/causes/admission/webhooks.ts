@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type AdmissionWebhook, WebhookConfiguration } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listBlockedWrites } from '../../../evidence/cluster/admission/refused-writes.ts';
 import {

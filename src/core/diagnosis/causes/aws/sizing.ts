@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { findAccepted } from '../../../../contracts/aws/resource-types/registry.ts';
 import { type FieldPath, formatFieldPath } from '../../../../contracts/changes/change.ts';
-import { findCeiling } from '../../../../contracts/config/ceilings.ts';
 import type { Guardrails } from '../../../../contracts/config/settings.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { findCeiling } from '../../../../shared/config/ceilings.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { median } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, getRecent } from '../../../evidence/aws/view.ts';
 import type { FixContext, FixValues } from '../fix.ts';

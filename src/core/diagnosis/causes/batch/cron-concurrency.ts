@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Job } from '../../../../contracts/kubernetes/workloads.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listJobRuns, readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';

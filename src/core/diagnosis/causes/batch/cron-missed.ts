@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CronJob } from '../../../../contracts/kubernetes/workloads.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

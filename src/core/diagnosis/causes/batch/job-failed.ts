@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Job } from '../../../../contracts/kubernetes/workloads.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { findFailedRun } from '../../../evidence/cluster/batch/runs.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding } from '../../../evidence/finding.ts';

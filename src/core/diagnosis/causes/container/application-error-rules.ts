@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { listEnvSources } from '../../../evidence/cluster/configuration/environment.ts';
 import { isForkFailure } from '../../../evidence/cluster/nodes/fork-failures.ts';

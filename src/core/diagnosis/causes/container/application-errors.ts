@@ -1,5 +1,5 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import type { LoggedFailureResult } from '../../../evidence/cluster/pods/logged-failure.ts';
 import {

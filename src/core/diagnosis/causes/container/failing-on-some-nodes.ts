@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

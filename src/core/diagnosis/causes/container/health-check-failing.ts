@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listProbeFailures, type ProbeName, probeNames } from '../../../evidence/cluster/probes/container-probes.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

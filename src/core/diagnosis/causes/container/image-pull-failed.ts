@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
-import { getRegistry } from '../../../../contracts/kubernetes/image.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { getRegistry } from '../../../../shared/kubernetes/image.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { findUnhealthyHostBackend } from '../../../evidence/cluster/network/routes.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';

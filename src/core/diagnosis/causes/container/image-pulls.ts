@@ -1,5 +1,5 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { getRepository } from '../../../../shared/kubernetes/image.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';

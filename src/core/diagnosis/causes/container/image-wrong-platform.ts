@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

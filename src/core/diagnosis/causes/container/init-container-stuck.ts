@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { listSelectedWorkloads } from '../../../evidence/cluster/network/services.ts';
 import { findRunningInitContainer } from '../../../evidence/cluster/pods/health.ts';

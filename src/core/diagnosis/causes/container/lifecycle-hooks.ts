@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds, workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

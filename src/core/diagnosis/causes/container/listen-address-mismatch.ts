@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject, citeQuery, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import {

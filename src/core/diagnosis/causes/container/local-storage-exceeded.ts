@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { formatMemoryLimit } from '../../../actions/quantities.ts';
 import { getAmount } from '../../../actions/workloads/resources.ts';
 import { findConsumerAmong, isRecentEviction, minUsageBytes } from '../../../evidence/cluster/nodes/evictions.ts';

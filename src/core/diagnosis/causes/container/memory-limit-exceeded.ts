@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { formatCount } from '../../../../contracts/common/text.ts';
-import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { formatCount } from '../../../../text/text.ts';
+import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { getRecentTermination, type PodContainer, type Termination } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getContainerUsage, hasUnusableMemoryLimit } from '../../../evidence/cluster/pods/resources.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findConsumerAmong } from '../../../evidence/cluster/nodes/evictions.ts';
 import {
   getRecentTermination,

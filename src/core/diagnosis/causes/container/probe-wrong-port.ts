@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, buildLogQueries, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { keepsCompleting } from '../../../evidence/cluster/pods/health.ts';
 import { getRunSeconds, listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, findCondition, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { probeNames } from '../../../evidence/cluster/probes/container-probes.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { listControllerReports } from '../../../evidence/cluster/controllers/reports.ts';
 import { getPodOwner, isNetworkPlugin, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,4 +1,4 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import {
   getRecentTermination,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,8 +1,8 @@
 // Whether a pod template has the value that a finding is about.
 
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { getRegistry } from '../../../../contracts/kubernetes/image.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { getRegistry } from '../../../../shared/kubernetes/image.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 
 interface ImageFacts {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject, citeQuery, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { listAllContainers } from '../../../actions/workloads/workload.ts';
 import {
   findContainer,

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { APIService } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { addSeconds, parseInstant } from '../../../../contracts/common/time.ts';
-import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { getLeaseRenewal } from '../../../evidence/cluster/nodes/clocks.ts';
 import { getPodOwner, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds, findCondition, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';

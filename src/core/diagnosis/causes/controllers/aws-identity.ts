@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding, type Recommendation } from '../../../evidence/finding.ts';

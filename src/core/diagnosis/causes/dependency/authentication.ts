@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer, listEnvSecrets } from '../../../evidence/cluster/configuration/environment.ts';
 import { listBackendWorkloads } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';

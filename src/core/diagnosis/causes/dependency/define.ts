@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { longRunningKinds, workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { Grade } from '../../../evidence/finding.ts';

@@ -1,4 +1,4 @@
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 
 /** A path prefix in a proxy's configuration and the host that it is forwarded to. */
 export interface ProxyRoute {

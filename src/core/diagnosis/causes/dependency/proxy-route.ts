@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { splitAtToken } from '../../../actions/objects/configuration.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';

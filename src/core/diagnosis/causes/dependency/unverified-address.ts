@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer, listEnvSecrets } from '../../../evidence/cluster/configuration/environment.ts';
 import { listObservedBlockedConnections } from '../../../evidence/cluster/network-policies/blocked-connections.ts';
 import { toTarget } from '../../../evidence/finding.ts';

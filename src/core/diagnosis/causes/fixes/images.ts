@@ -1,5 +1,5 @@
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { getRegistry, type ImageReference, parseImage } from '../../../../contracts/kubernetes/image.ts';
+import { getRegistry, type ImageReference, parseImage } from '../../../../shared/kubernetes/image.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listAllContainers, listItems } from '../../../actions/workloads/workload.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';

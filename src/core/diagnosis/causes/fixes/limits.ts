@@ -1,5 +1,5 @@
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
+import { quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { EditableQuota, toAmount } from '../../../actions/objects/limits.ts';
 import { getQuotaUsagePerPod } from '../../../evidence/cluster/admission/quotas.ts';

@@ -1,8 +1,8 @@
 // A Job or a pod keeps the template that it was created from, so it goes on failing after that template is corrected.
 
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
-import { citeObject, toCitedLine } from '../../../../contracts/diagnosis/provenance.ts';
 import { type KubeObject, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, toCitedLine } from '../../../../views/diagnosis/provenance.ts';
 import { listJobRuns, readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { belongsToRevision } from '../../../evidence/cluster/workloads/controller-revisions.ts';
 import { describeTemplateChanges } from '../../../evidence/cluster/workloads/template-diff.ts';

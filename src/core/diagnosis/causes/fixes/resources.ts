@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { formatAmount, formatMemoryLimit, multiplyQuantity } from '../../../actions/quantities.ts';
 import {
   applyResources,

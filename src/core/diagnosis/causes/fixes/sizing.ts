@@ -1,5 +1,5 @@
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { formatAmount, multiplyQuantity } from '../../../actions/quantities.ts';
 import { getAmount, type ResourceField, resourceFields } from '../../../actions/workloads/resources.ts';

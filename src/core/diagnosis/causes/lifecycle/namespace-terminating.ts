@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Condition, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';

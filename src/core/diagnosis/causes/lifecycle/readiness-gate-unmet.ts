@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

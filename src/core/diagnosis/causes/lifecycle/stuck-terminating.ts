@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { listFinalizers } from '../../../../contracts/kubernetes/dependents.ts';
+import { listFinalizers } from '../../../../shared/kubernetes/dependents.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { describeTermination, isStuckTerminating } from '../../../evidence/cluster/pods/terminating.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';

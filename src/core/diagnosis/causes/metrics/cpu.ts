@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject, citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import { formatAmount, multiplyQuantity } from '../../../actions/quantities.ts';
 import { getAmount } from '../../../actions/workloads/resources.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';

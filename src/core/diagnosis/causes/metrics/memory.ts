@@ -1,5 +1,6 @@
-import { formatRoughDuration, type Instant, parseInstant } from '../../../../contracts/common/time.ts';
-import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
+import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
+import { formatRoughDuration } from '../../../../views/common/time.ts';
+import { citeObject, citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../../evidence/cluster/pods/resources.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject, citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

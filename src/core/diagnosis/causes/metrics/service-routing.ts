@@ -1,8 +1,8 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { isServiceProxy, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';

@@ -1,5 +1,5 @@
-import type { Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listSelectedWorkloads } from '../../../evidence/cluster/network/services.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { type Destination, getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

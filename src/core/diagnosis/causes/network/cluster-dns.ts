@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
 import { isHeadless, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

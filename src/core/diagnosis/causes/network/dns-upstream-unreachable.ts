@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { splitAtToken } from '../../../actions/objects/configuration.ts';
 import { listDnsServices, listReferencedConfigMaps } from '../../../evidence/cluster/network/dns.ts';
 import {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';

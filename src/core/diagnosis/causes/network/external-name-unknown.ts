@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { getServicesByName, listVisibleServices, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { createFinding } from '../../../evidence/finding.ts';

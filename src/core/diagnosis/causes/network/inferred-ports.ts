@@ -1,5 +1,5 @@
-import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../../evidence/cluster/probes/container-probes.ts';
 import { parseListenPorts } from '../../../evidence/cluster/probes/listeners.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { exposesPort } from '../../../actions/objects/routes.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { getServicesByName, isKnownNamespace } from '../../../evidence/cluster/network/resolve.ts';

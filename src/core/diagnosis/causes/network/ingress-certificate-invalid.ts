@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findIngressControllerServices } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { correctTypo, isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

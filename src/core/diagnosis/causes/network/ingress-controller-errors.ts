@@ -1,5 +1,5 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { nginxPrefix } from '../../../actions/objects/routes.ts';
 import { mentionsHost } from '../../../evidence/cluster/network/address.ts';
 import {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { getRouteBackends, type RouteBackend } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listControllerReports } from '../../../evidence/cluster/controllers/reports.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { createFinding } from '../../../evidence/finding.ts';

@@ -1,6 +1,6 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries, isReady } from '../../../evidence/cluster/pods/pod-state.ts';

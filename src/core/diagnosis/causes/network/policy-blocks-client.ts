@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { NetworkPolicy } from '../../../../contracts/kubernetes/network-policy.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import {
   type BlockedConnection,
   createNamespaceLabelLookup,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findDnsBlock } from '../../../evidence/cluster/network-policies/blocked-dns.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';

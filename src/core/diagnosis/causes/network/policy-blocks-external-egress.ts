@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getServiceSelector, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { allowsExternalEgress, listEgressPolicies } from '../../../evidence/cluster/network-policies/egress.ts';
 import type { DestinationPort } from '../../../evidence/cluster/network-policies/evaluate.ts';

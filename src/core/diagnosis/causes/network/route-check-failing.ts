@@ -1,6 +1,6 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { EditableRoute } from '../../../actions/objects/routes.ts';
 import { isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findWorkloadsMatching, isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { listRoutesToService } from '../../../evidence/cluster/network/routes.ts';
 import {

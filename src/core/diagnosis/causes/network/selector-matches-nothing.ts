@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Service } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';

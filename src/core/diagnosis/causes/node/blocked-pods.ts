@@ -1,6 +1,6 @@
 // The pods that are not replaced, because a node that is down cannot finish their deletion.
 
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { blocksReplacement, listStuckPods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { describeTermination } from '../../../evidence/cluster/pods/terminating.ts';
 import type { Evidence } from '../../../evidence/finding.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getClockOffsets, getNodeHeartbeatTime, nodeLeaseNamespace } from '../../../evidence/cluster/nodes/clocks.ts';
 import { forNode, getNodeCondition } from '../../../evidence/cluster/nodes/node-view.ts';
 import { createFinding, type Evidence } from '../../../evidence/finding.ts';

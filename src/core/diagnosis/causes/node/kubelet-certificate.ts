@@ -1,5 +1,5 @@
-import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { buildLogQueries, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';

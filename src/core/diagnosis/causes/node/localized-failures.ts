@@ -1,6 +1,6 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../../evidence/cluster/pods/health.ts';

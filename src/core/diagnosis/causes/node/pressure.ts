@@ -1,6 +1,6 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { listConsumers, type MeasuredResource, measureExcess } from '../../../evidence/cluster/nodes/evictions.ts';
 import { findForkFailures } from '../../../evidence/cluster/nodes/fork-failures.ts';
 import { describeNodePods, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { describeNodePods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,5 +1,5 @@
-import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
+import { citeObject, citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import { describeNodePods, listPodsOnNode, listStuckPods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding } from '../../../evidence/finding.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';

@@ -1,6 +1,6 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findPodRejection } from '../../../evidence/cluster/admission/rejections.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,5 +1,5 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { matchesTemplate } from '../../../evidence/cluster/workloads/ownership.ts';

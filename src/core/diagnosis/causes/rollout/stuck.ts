@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ContainerStatus, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { assessPod } from '../../../evidence/cluster/pods/assessment.ts';
 import type { PodProblem } from '../../../evidence/cluster/pods/health.ts';
 import {

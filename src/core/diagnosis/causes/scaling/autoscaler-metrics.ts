@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Autoscaler } from '../../../../contracts/kubernetes/workloads.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';

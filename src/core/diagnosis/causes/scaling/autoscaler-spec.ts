@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Autoscaler } from '../../../../contracts/kubernetes/workloads.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { toAmount } from '../../../actions/objects/limits.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { PodDisruptionBudget } from '../../../../contracts/kubernetes/workloads.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isHorizontallyScalable } from '../../../evidence/cluster/workloads/scaling.ts';

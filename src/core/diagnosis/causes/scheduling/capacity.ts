@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { Quantity } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import type { Quantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { getPodRequests, parseResourceAmounts } from '../../../evidence/cluster/scheduling/node-resources.ts';
 import { findLargestPendingWorkload } from '../../../evidence/cluster/scheduling/pending-demand.ts';

@@ -1,6 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { isDaemonOrStaticPod } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { ageSeconds, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { PodAffinityTerm } from '../../../../contracts/kubernetes/scheduling.ts';
 import type { PersistentVolume } from '../../../../contracts/kubernetes/storage.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
 import { findUnschedulablePod } from '../../../evidence/cluster/scheduling/unschedulable.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findUnschedulablePod } from '../../../evidence/cluster/scheduling/unschedulable.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { UnavailableNode } from '../../../evidence/cluster/scheduling/blockers.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';

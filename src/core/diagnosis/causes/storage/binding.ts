@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Cause } from '../cause.ts';
 import { named } from '../wording.ts';
 import { defineBindingCause } from './define.ts';

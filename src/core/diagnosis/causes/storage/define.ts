@@ -1,7 +1,7 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findVolumeClaimTemplate, getPvcsByName, listAwaitedPvcs } from '../../../evidence/cluster/storage/pvcs.ts';
 import { readPvcs } from '../../../evidence/cluster/storage/volumes.ts';
 import type { Grade } from '../../../evidence/finding.ts';

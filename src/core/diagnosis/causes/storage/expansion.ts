@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { ageSeconds, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';

@@ -1,8 +1,8 @@
-import { formatRoughDuration } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
+import { formatRoughDuration } from '../../../../views/common/time.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
+import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { toAmount } from '../../../actions/objects/limits.ts';
 import { findDiskFullEvidence } from '../../../evidence/cluster/storage/disk-full.ts';

@@ -1,12 +1,12 @@
 // The releases of an AWS resource, and what it takes to undo one.
 
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
-import { labelField, labelFields } from '../../../../contracts/changes/field-label.ts';
 import { toBlamedField } from '../../../../contracts/changes/revert.ts';
 import type { Suspect } from '../../../../contracts/changes/suspect.ts';
-import { nameResource } from '../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { labelField, labelFields } from '../../../../views/changes/field-label.ts';
+import { nameResource } from '../../../../views/common/resource.ts';
 import { isSameTarget } from '../../../evidence/format.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { toAwsResource } from '../../aws/links.ts';

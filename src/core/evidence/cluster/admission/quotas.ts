@@ -1,7 +1,7 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { ResourceQuota } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { asRecord, createListParser } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';

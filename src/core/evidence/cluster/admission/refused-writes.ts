@@ -1,7 +1,7 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import type { RefusedWrite } from '../../../../contracts/diagnosis/refused-write.ts';
-import { findAccessProtection } from '../../../../contracts/kubernetes/protection.ts';
+import { findAccessProtection } from '../../../../shared/kubernetes/protection.ts';
 import type { ClusterState } from '../../types.ts';
 import type { AdmissionError } from './rejection-messages.ts';
 import { parseAdmissionError } from './rejection-messages.ts';

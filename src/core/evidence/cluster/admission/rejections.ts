@@ -1,5 +1,5 @@
-import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
 import { listEventsByReason, listKnownEvents } from '../../state/events.ts';

@@ -1,4 +1,4 @@
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 
 /**
  * A log pattern for a missing environment variable, with examples that are run as tests. The `name` group captures the

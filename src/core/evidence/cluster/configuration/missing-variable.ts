@@ -1,4 +1,4 @@
-import { findMatches } from '../../../../contracts/common/text.ts';
+import { findMatches } from '../../../../text/text.ts';
 import { findLastGoodRevision, type Revision } from '../workloads/revisions.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import { findContainer, getVariableNames, listEnvSources, listVariableSpellings } from './environment.ts';

@@ -1,7 +1,7 @@
 import { isKnownBuiltInKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { isCustomResourceType } from '../../../../contracts/kubernetes/custom-resources.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { isCustomResourceType } from '../../../../shared/kubernetes/custom-resources.ts';
 import { toTarget } from '../../finding.ts';
 import { toObjectKey, toTargetKey } from '../../format.ts';
 import { compareStrings } from '../../state/cluster-state.ts';

@@ -1,6 +1,6 @@
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Condition, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { formatCondition } from '../../format.ts';
 import { listKnownEvents, nameEvent, shortenMessage } from '../../state/events.ts';

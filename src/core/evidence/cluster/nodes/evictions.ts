@@ -1,9 +1,9 @@
 // What the kubelet measured when it evicted pods from a node that was low on memory or disk space.
 
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeEvent, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence, Grade } from '../../finding.ts';
 import { formatBytes, toObjectKey, toTargetKey } from '../../format.ts';
 import { normalizeEvent } from '../../state/events.ts';

@@ -1,5 +1,5 @@
-import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { extractLogSignals } from '../../logs/extract.ts';
 import type { ClusterState } from '../../types.ts';

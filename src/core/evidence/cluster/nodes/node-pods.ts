@@ -1,6 +1,6 @@
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { compareStrings } from '../../state/cluster-state.ts';
 import { parsePods } from '../../state/parse.ts';

@@ -1,6 +1,6 @@
-import { citeObject, toEvidenceGap } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, toEvidenceGap } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { parseNodes } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';

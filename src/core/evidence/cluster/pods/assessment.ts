@@ -1,5 +1,5 @@
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { listKnownEvents, nameEvent } from '../../state/events.ts';
 import { memoizeByLists } from '../../state/list-cache.ts';
 import { parseNodes, parsePods } from '../../state/parse.ts';

@@ -1,6 +1,6 @@
-import { formatCount } from '../../../../contracts/common/text.ts';
 import { type Instant, parseInstant, secondsBetween, toInstant } from '../../../../contracts/common/time.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { formatCount } from '../../../../text/text.ts';
 import { shortenMessage } from '../../state/events.ts';
 import {
   ageSeconds,

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
-import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber, unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { formatBytes, formatMillicores } from '../../format.ts';
 import { memoizeByObject } from '../../state/list-cache.ts';
 import type { ClusterState } from '../../types.ts';

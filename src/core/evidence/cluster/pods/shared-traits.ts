@@ -1,10 +1,10 @@
 // What failing pods have in common and healthy ones lack: where they run, what they run, and when they started.
 
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { toTargetKey } from '../../format.ts';
 import { memoizeByState } from '../../state/list-cache.ts';

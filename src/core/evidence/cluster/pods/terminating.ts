@@ -1,7 +1,8 @@
 // Pods that still exist although their deletion has begun.
 
-import { formatDuration, type Instant } from '../../../../contracts/common/time.ts';
+import type { Instant } from '../../../../contracts/common/time.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { ageSeconds } from './pod-state.ts';
 
 /** Measured from `deletionTimestamp`, which already includes the grace period. */

@@ -1,6 +1,6 @@
-import { citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { parseTraceHost } from '../../metrics/traces.ts';
 import type { ClusterState } from '../../types.ts';

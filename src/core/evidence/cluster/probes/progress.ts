@@ -1,5 +1,5 @@
 import { secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
+import { citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { getLongestPause } from '../../logs/container-log.ts';
 import { isMonitoring, type LogEntry, parseLogEntries } from '../../logs/entries.ts';

@@ -1,5 +1,5 @@
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 import { toTarget } from '../../finding.ts';
 import type { ClusterState } from '../../types.ts';
 import { findWorkloadsMatching, type isWorkloadDown } from '../workloads/operators.ts';

@@ -1,6 +1,6 @@
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { memoizeByState } from '../../state/list-cache.ts';
 import { parseNodes } from '../../state/parse.ts';
 import { listPodsOnNode } from '../nodes/node-pods.ts';

@@ -1,6 +1,6 @@
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
 import { memoizeByState } from '../../state/list-cache.ts';
 import { parsePods } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';

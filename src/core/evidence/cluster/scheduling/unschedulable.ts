@@ -1,6 +1,6 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { listEventsByReason, listKnownEvents } from '../../state/events.ts';
 import { parseEvents, parsePods } from '../../state/parse.ts';

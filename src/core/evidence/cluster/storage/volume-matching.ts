@@ -1,5 +1,5 @@
-import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
+import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
 import { matchesLabelSelector } from '../workloads/label-selector.ts';
 import { getStorageClassName, type VolumeIndex } from './volumes.ts';
 

@@ -1,6 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type KubeObject, type Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { ClusterState } from '../../types.ts';
 import { isReady } from '../pods/pod-state.ts';
 import { isOwner } from './ownership.ts';

@@ -1,6 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, PodTemplate, ReplicaSet } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import type { Recommendation } from '../../finding.ts';
 import { compareStrings } from '../../state/cluster-state.ts';
 import { asRecord } from '../../state/parse.ts';

@@ -1,6 +1,6 @@
 import type { FieldDiff, FieldPath } from '../../../../contracts/changes/change.ts';
 import type { Container, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { getRepository } from '../../../../shared/kubernetes/image.ts';
 import { diffWhole } from '../../../platform/common/diff.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 

@@ -1,7 +1,7 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { citeObject, toEvidenceGap } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { citeObject, toEvidenceGap } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { parsePods } from '../../state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../types.ts';

@@ -7,9 +7,9 @@ import { type AwsRef, formatAwsRef } from '../../../../contracts/aws/resources.t
 import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
 import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
-import { sanitizeLine } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { AwsStep } from '../../../../contracts/remediation/step.ts';
+import { sanitizeLine } from '../../../../text/text.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { Write } from '../../../platform/ports/storage.ts';
 import { createChangeItem, getAwsHistory } from '../list-changes.ts';

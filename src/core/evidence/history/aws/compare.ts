@@ -1,10 +1,11 @@
 import type { AwsDescription, AwsSettings } from '../../../../contracts/aws/evidence.ts';
 import { findSetting } from '../../../../contracts/aws/resource-types/registry.ts';
 import type { AwsRef } from '../../../../contracts/aws/resources.ts';
-import { type Change, summarizeDiff } from '../../../../contracts/changes/change.ts';
+import type { Change } from '../../../../contracts/changes/change.ts';
 import type { Baseline } from '../../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
+import { summarizeDiff } from '../../../../views/changes/change.ts';
 import { createPseudonymizer } from '../../../platform/common/evidence-redactor.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { AwsReader } from '../../../platform/ports/aws.ts';

@@ -1,10 +1,11 @@
 import type { AwsEvidence, AwsResourceEvidence } from '../../../../contracts/aws/evidence.ts';
 import { type AwsRef, formatAwsRef, getIamRegion } from '../../../../contracts/aws/resources.ts';
 import type { Change } from '../../../../contracts/changes/change.ts';
-import { describeGaps } from '../../../../contracts/changes/history.ts';
 import { MendgateError, rethrowPostponed } from '../../../../contracts/common/errors.ts';
-import { addSeconds, compareByTime, formatUtcMinute, type Instant } from '../../../../contracts/common/time.ts';
+import { addSeconds, compareByTime, type Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { describeGaps } from '../../../../views/changes/history.ts';
+import { formatUtcMinute } from '../../../../views/common/time.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import type { Store } from '../../../platform/ports/storage.ts';
 import { keys } from '../../../platform/store/keys.ts';

@@ -3,14 +3,9 @@
 
 import type { AwsResourceChange, AwsResourceEvidence, AwsSettings } from '../../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import {
-  type Change,
-  type FieldDiff,
-  formatOwnManager,
-  isOwnManager,
-  summarizeDiff,
-} from '../../../../contracts/changes/change.ts';
+import { type Change, type FieldDiff, formatOwnManager, isOwnManager } from '../../../../contracts/changes/change.ts';
 import { addSeconds, compareByTime, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { summarizeDiff } from '../../../../views/changes/change.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { diffSettings } from '../../aws/settings.ts';
 import { skewSeconds } from './compare.ts';

@@ -1,4 +1,4 @@
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 import { defineLocalSignatures, type ErrorSignature } from '../signal.ts';
 
 /** Anchored to the start of a word so that matching does not restart at every slash. */

@@ -2,13 +2,13 @@ import { proposalAnnotation } from '../../../../contracts/changes/change.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback, isRecreation } from '../../../../contracts/remediation/step.ts';
 import {
   describePendingDeletion,
   listFinalizers,
   listGeneratedKinds,
-} from '../../../../contracts/kubernetes/dependents.ts';
-import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
-import { hasRollback, isRecreation } from '../../../../contracts/remediation/step.ts';
+} from '../../../../shared/kubernetes/dependents.ts';
 import { findDeletionObstacle } from '../../../actions/objects/deletion.ts';
 import { templateKinds } from '../../../actions/workloads/workload.ts';
 import { getManifest } from '../../../evidence/changes/desired-state.ts';

@@ -3,10 +3,10 @@ import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
-import { ownsClaims } from '../../../../contracts/kubernetes/dependents.ts';
-import { findApplier } from '../../../../contracts/kubernetes/field-managers.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../../contracts/remediation/step.ts';
+import { ownsClaims } from '../../../../shared/kubernetes/dependents.ts';
+import { findApplier } from '../../../../shared/kubernetes/field-managers.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
 import {
   canRollBack,

@@ -6,7 +6,7 @@ import {
   listFieldManagers,
   releasedKey,
   unownedKeys,
-} from '../../../../contracts/kubernetes/field-managers.ts';
+} from '../../../../shared/kubernetes/field-managers.ts';
 import { isResultUnknown, type StepResult } from '../executor.ts';
 import type { ClusterWriter } from './client.ts';
 

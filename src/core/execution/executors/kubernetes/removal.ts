@@ -9,7 +9,7 @@ import {
   describePendingDeletion,
   isGeneratedBy,
   listGeneratedKinds,
-} from '../../../../contracts/kubernetes/dependents.ts';
+} from '../../../../shared/kubernetes/dependents.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { ExecutionContext, StepResult } from '../executor.ts';
 import { type ClusterWriter, formatName, openForExecution } from './client.ts';

@@ -2,16 +2,13 @@
 
 import * as z from 'zod';
 import { sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
-import {
-  type AlertQuery,
-  type AlertQueryResult,
-  formatThreshold,
-  formatValue,
-} from '../../../../contracts/alerts/query.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
-import { addSeconds, formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
+import type { AlertQuery, AlertQueryResult } from '../../../../contracts/alerts/query.ts';
+import { addSeconds, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
+import { truncateText } from '../../../../text/text.ts';
+import { formatThreshold, formatValue } from '../../../../views/alerts/query.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import {
   collectAlertQuery,
   describeFailure,

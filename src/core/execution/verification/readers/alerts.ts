@@ -1,12 +1,13 @@
 // Measures the alerts of an incident that report when they resolve.
 
-import { getSourceTitle } from '../../../../contracts/alerts/sources.ts';
-import { measuresWork } from '../../../../contracts/alerts/work-metrics.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
-import { formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { defaultAlertResolveSeconds } from '../../../../contracts/config/settings.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { measuresWork } from '../../../../shared/alerts/work-metrics.ts';
+import { truncateText } from '../../../../text/text.ts';
+import { getSourceTitle } from '../../../../views/alerts/sources.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { addMeasurements, isBad, selectBefore } from '../timeline.ts';
 import { findOwnQuery, getQueryId, listResolvableAlerts } from './alert-queries.ts';
 import { findIndicator, type Round, recordSample, type Sample } from './round.ts';

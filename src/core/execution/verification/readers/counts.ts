@@ -2,9 +2,10 @@
 
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import { addSeconds } from '../../../../contracts/common/time.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

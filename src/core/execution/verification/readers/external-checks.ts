@@ -1,6 +1,8 @@
 // Measures the checks that a monitoring system runs against the objects of an incident.
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';

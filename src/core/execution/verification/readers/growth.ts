@@ -2,10 +2,11 @@
 
 import { linearRegression } from 'simple-statistics';
 import * as z from 'zod';
-import { formatResource, Resource } from '../../../../contracts/common/resource.ts';
-import { formatDuration } from '../../../../contracts/common/time.ts';
+import { Resource } from '../../../../contracts/common/resource.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { formatBytes } from '../../../evidence/format.ts';
 import type { Sample } from './round.ts';
 

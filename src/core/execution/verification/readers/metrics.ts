@@ -1,8 +1,9 @@
 // Measures the error rates and latencies of the watched workloads by their series, which lag by minutes.
 import * as z from 'zod';
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { isFailedRead, isSourceFailure } from '../../../../contracts/diagnosis/gaps.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { isFailedRead, isSourceFailure } from '../../../../views/diagnosis/gaps.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { detectMetricChange } from '../../../evidence/metrics/changes.ts';

@@ -1,9 +1,10 @@
 // Finds the faults that go on and that a plan is not for. Such a fault need not have an alert or a plan.
 
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import { splitFindings } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { Indicator, Verification } from '../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import { getFailingSeconds } from '../../../diagnosis/graph/chronic.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';

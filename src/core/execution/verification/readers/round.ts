@@ -1,10 +1,10 @@
 // What every reader is given, and how it records a measurement. Readers measure, and decide nothing else.
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
 import { type Instant, secondsBetween, toMillis } from '../../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator, Measurement, Verification } from '../../../../contracts/remediation/verification.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

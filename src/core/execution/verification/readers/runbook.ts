@@ -1,5 +1,5 @@
-import { normalizeLine } from '../../../../contracts/common/text.ts';
 import type { RunbookVerification } from '../../../../contracts/remediation/plan.ts';
+import { normalizeLine } from '../../../../text/text.ts';
 import { prepareCommand } from '../../../planning/runbooks/commands/prepare.ts';
 import { assessResponse } from '../../../planning/runbooks/commands/response.ts';
 import type { Variables } from '../../../planning/runbooks/template.ts';

@@ -1,10 +1,11 @@
 // Finds the routes that have fallen silent since a fix. Neither a log nor a metric counts a request that hangs.
 import { sum } from 'simple-statistics';
 import * as z from 'zod';
-import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { formatCount } from '../../../../contracts/common/text.ts';
-import { formatDuration } from '../../../../contracts/common/time.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { formatCount } from '../../../../text/text.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { odds } from '../rule.ts';
 import { slotSeconds } from '../slots.ts';
 import type { Period, Round } from './round.ts';

@@ -2,12 +2,14 @@
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
-import { formatResource, Resource } from '../../../../contracts/common/resource.ts';
-import { formatDuration, toMillis } from '../../../../contracts/common/time.ts';
-import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
+import { Resource } from '../../../../contracts/common/resource.ts';
+import { toMillis } from '../../../../contracts/common/time.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listPatches } from '../../../../contracts/remediation/step.ts';
 import type { Indicator } from '../../../../contracts/remediation/verification.ts';
+import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { podsStuck } from '../../../diagnosis/causes/requests/registry.ts';
 import {
   ageSeconds,

@@ -1,6 +1,6 @@
 import { Json } from '../../../../contracts/common/json.ts';
-import { joinSentences } from '../../../../contracts/common/text.ts';
 import { getOrigin, type Plan, type SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import { joinSentences } from '../../../../text/text.ts';
 import { buildLlmPrecondition } from '../../../diagnosis/llm-precondition.ts';
 import { describeBasis } from '../../../planning/build-plan.ts';
 import { estimateConfidence } from '../../../planning/confidence.ts';

@@ -1,13 +1,10 @@
 import { listParts } from '../../../../contracts/changes/suspect.ts';
-import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan, SourcedCall } from '../../../../contracts/remediation/plan.ts';
-import {
-  describeSubmitter,
-  type ProposedAction,
-  type Submitted,
-} from '../../../../contracts/remediation/submission.ts';
+import type { ProposedAction, Submitted } from '../../../../contracts/remediation/submission.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { describeSubmitter } from '../../../../views/remediation/submission.ts';
 import { findTarget, listKnown } from '../../../actions/edit.ts';
 import { actions } from '../../../actions/registry.ts';
 import { listSecretParams } from '../../../approvals/edits.ts';

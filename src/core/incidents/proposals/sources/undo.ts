@@ -1,13 +1,13 @@
 import { applyPatch } from 'rfc6902';
 import { undoActionId } from '../../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../../contracts/common/resource.ts';
-import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { OperationRecord, PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { DeleteStep, FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import { hasRollback, isUndoneByUser, isUserStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
+import { formatUtcMinute } from '../../../../views/common/time.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { editObject, findTarget } from '../../../actions/edit.ts';

@@ -1,9 +1,10 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
-import { getPlanLabel, isSettled, planLabels } from '../../../../contracts/incidents/lifecycle.ts';
+import { isSettled } from '../../../../contracts/incidents/lifecycle.ts';
 import { isHealthyAgain, type Proposal, type Remediation } from '../../../../contracts/remediation/remediation.ts';
-import { type AnyRequest, toBallot } from '../../../../contracts/remediation/request.ts';
-import { summarizeSafety } from '../../../../contracts/remediation/safety.ts';
+import { type AnyRequest, toBallot } from '../../../../shared/remediation/request.ts';
+import { getPlanLabel, planLabels } from '../../../../views/incidents/lifecycle.ts';
+import { summarizeSafety } from '../../../../views/remediation/safety.ts';
 import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';

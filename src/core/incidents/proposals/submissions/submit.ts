@@ -3,13 +3,14 @@ import type { SubmissionRequest, SubmissionStatus } from '../../../../contracts/
 import type { Principal } from '../../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../../contracts/common/text.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, kinds } from '../../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import { describeSubmitter, type ProposedAction } from '../../../../contracts/remediation/submission.ts';
+import type { ProposedAction } from '../../../../contracts/remediation/submission.ts';
 import { NamespaceName } from '../../../../contracts/tenancy/project.ts';
+import { normalizeLine } from '../../../../text/text.ts';
+import { describeSubmitter } from '../../../../views/remediation/submission.ts';
 import { checkReply, loadModelGuard } from '../../../llm/prose.ts';
 import { assertTenantCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { authorizeTarget } from '../../../platform/access/tenancy/projects.ts';

@@ -1,7 +1,7 @@
 // The AWS CLI has too many operations to list. So a command is limited to the form in which the CLI only sends one request:
 // a known service, an operation with a known verb, and named parameters whose values are given inline.
 
-import { formatWords } from '../../../../contracts/commands/shell.ts';
+import { formatWords } from '../../../../views/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import type { Name } from '../../../actions/safety/effects/names.ts';
 import { findAwsView, isKnownOnlyFromLog } from '../../../evidence/aws/view.ts';

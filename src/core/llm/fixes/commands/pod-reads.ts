@@ -1,7 +1,7 @@
 // Decides whether a command in a container is shown as a read, which has no warning. There are too many ways to print or
 // send a value to list them, so this lists what a read may do with a credential and with an address.
 
-import { formatWords } from '../../../../contracts/commands/shell.ts';
+import { formatWords } from '../../../../views/commands/shell.ts';
 import { type ScriptFacts, secretText } from '../../../policy/command-guard/inspector.ts';
 import { type ProgramCall, splitWords } from '../../../policy/command-guard/patterns.ts';
 import { passwordVariable } from '../../../policy/command-guard/rules/environment.ts';

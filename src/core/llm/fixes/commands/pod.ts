@@ -1,6 +1,6 @@
 // Judges what a command does inside a container. It cannot reach the user's machine, so any program may run.
 
-import { formatWords } from '../../../../contracts/commands/shell.ts';
+import { formatWords } from '../../../../views/commands/shell.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import type { Name } from '../../../actions/safety/effects/names.ts';
 import { type ScriptFacts, secretText } from '../../../policy/command-guard/inspector.ts';

@@ -3,12 +3,13 @@
 import * as z from 'zod';
 import { formatIssues } from '../../../../contracts/common/errors.ts';
 import { copyAsJson, Json } from '../../../../contracts/common/json.ts';
-import { formatResource, isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { addPeriod, hiddenCharacters, normalizeLine } from '../../../../contracts/common/text.ts';
+import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { hasCluster } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ProposedStep } from '../../../../contracts/llm/investigation.ts';
 import { commandActionId, ProgramCommand } from '../../../../contracts/remediation/command.ts';
 import type { SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import { addPeriod, hiddenCharacters, normalizeLine } from '../../../../text/text.ts';
+import { formatResource } from '../../../../views/common/resource.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
 import { type JudgedCommand, runCommand } from '../../../actions/run-command.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';

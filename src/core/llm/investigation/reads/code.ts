@@ -1,8 +1,9 @@
 // Commits and files as evidence. Anyone who can commit writes them, so they are only context.
 
 import * as z from 'zod';
-import { type CommitRange, describeCommitRange, shortenRevision } from '../../../../contracts/changes/commits.ts';
-import { sanitizeLine, truncateText } from '../../../../contracts/common/text.ts';
+import type { CommitRange } from '../../../../contracts/changes/commits.ts';
+import { sanitizeLine, truncateText } from '../../../../text/text.ts';
+import { describeCommitRange, shortenRevision } from '../../../../views/changes/commits.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { type Comparison, readDiff } from '../../../planning/gitops/code/diff.ts';
 import { type CodeReader, isWithin } from '../../../planning/gitops/code/reader.ts';

@@ -1,5 +1,5 @@
-import { truncateText } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { type LogRecord, splitLogRecords } from '../../../evidence/logs/entries.ts';
 import { createLineMatcher, matchLogEntry } from '../../../evidence/logs/matcher.ts';
 import { classifyEntry, errorWords } from '../../../evidence/logs/severity.ts';

@@ -1,14 +1,10 @@
 // Shows what a database is doing and which pods its clients are, and lets a model query its catalog.
 import * as z from 'zod';
-import { formatCount, normalizeLine } from '../../../../contracts/common/text.ts';
-import {
-  type DatabaseClient,
-  type DatabaseIdentity,
-  type DatabaseRead,
-  formatDatabase,
-} from '../../../../contracts/diagnosis/databases.ts';
+import type { DatabaseClient, DatabaseIdentity, DatabaseRead } from '../../../../contracts/diagnosis/databases.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
+import { formatCount, normalizeLine } from '../../../../text/text.ts';
+import { formatDatabase } from '../../../../views/diagnosis/databases.ts';
 import { readDatabases } from '../../../diagnosis/collect/databases.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';

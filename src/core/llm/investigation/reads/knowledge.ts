@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { truncateText } from '../../../../contracts/common/text.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { mayQuoteLogs } from '../../../knowledge/log-documents.ts';
 import { maskText } from '../../../platform/common/masking.ts';
 import { maxObservationLength } from '../render.ts';

@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import type { TimeRange } from '../../../../contracts/aws/evidence.ts';
-import { formatCount } from '../../../../contracts/common/text.ts';
-import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { formatCount } from '../../../../text/text.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import type { LogScan, ScanBudget } from '../../../diagnosis/collect/read-log.ts';
 import { maxLineLength } from '../../../diagnosis/collect/sanitize.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';

@@ -1,7 +1,8 @@
 // A Job or client that has just started can cause a failure while it is healthy itself, and nothing calls it.
 
-import { formatDuration, type Instant } from '../../../../contracts/common/time.ts';
+import type { Instant } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { formatDuration } from '../../../../views/common/time.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { formatObjectRef } from '../../../evidence/finding.ts';

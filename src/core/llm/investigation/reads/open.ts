@@ -1,6 +1,5 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
-import { toConnectionInfo } from '../../../../contracts/connectors/connection.ts';
 import { simulatedClusterId } from '../../../../contracts/deployment/simulation.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
@@ -11,6 +10,7 @@ import {
   isInScope,
   type Principal,
 } from '../../../../contracts/tenancy/project.ts';
+import { toConnectionInfo } from '../../../../views/connectors/connection.ts';
 import { listEntries } from '../../../diagnosis/aws/links.ts';
 import { attachHistory } from '../../../evidence/history/evidence.ts';
 import { maySendLogs } from '../../../knowledge/log-documents.ts';

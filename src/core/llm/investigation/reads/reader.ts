@@ -1,5 +1,4 @@
 import pLimit from 'p-limit';
-import { addPeriod } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../../contracts/config/settings.ts';
 import {
@@ -14,6 +13,7 @@ import type { SearchResult } from '../../../../contracts/knowledge/search.ts';
 import { getShortKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Observation } from '../../../../contracts/llm/investigation.ts';
+import { addPeriod } from '../../../../text/text.ts';
 import { type LogScan, type ScanBudget, scanLog, toRecords } from '../../../diagnosis/collect/read-log.ts';
 import {
   openQuerySession,

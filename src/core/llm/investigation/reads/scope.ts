@@ -1,10 +1,8 @@
 import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
 import type { LlmSettings } from '../../../../contracts/config/llm.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { getApiGroup, getShortKind, isCustomGroup } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { customResources, summarizeCustomResource } from '../../../../contracts/kubernetes/custom-resources.ts';
 import {
   canAccessProject,
   findOwningProject,
@@ -12,6 +10,8 @@ import {
   type Principal,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
+import { customResources, summarizeCustomResource } from '../../../../shared/kubernetes/custom-resources.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { omitNodeInventory } from '../../../platform/access/tenancy/project-cluster.ts';
 

@@ -1,4 +1,4 @@
-import { sanitizeText } from '../../../../contracts/common/text.ts';
+import { sanitizeText } from '../../../../text/text.ts';
 import { maskSourceCode } from '../../../platform/common/code-masking.ts';
 import { maskJson, maskText } from '../../../platform/common/masking.ts';
 import { defineRepositoryTask } from '../../../platform/common/parser-task.ts';

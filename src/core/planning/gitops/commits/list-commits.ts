@@ -1,8 +1,8 @@
 import { type Commit, type CommitRange, isSafeRevision } from '../../../../contracts/changes/commits.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { joinSentences, normalizeLine } from '../../../../contracts/common/text.ts';
 import { identifyRepository, isOpenTo, parseGitUrl, type Repository } from '../../../../contracts/gitops/repository.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { joinSentences, normalizeLine } from '../../../../text/text.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { listReleases } from '../../../evidence/history/deployments.ts';

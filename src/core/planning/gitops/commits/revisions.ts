@@ -2,7 +2,7 @@ import { isReportOf } from '../../../../contracts/changes/commits.ts';
 import type { DeployedRelease } from '../../../../contracts/changes/history.ts';
 import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../../shared/kubernetes/image.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import { findLastGoodRevision, type Revision } from '../../../evidence/cluster/workloads/revisions.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { JsonMeter, tryParseJson } from '../../../../contracts/common/json.ts';
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 import type { ChartRef, Download, RenderSession } from '../../../platform/ports/git.ts';
 
 type Get = RenderSession['download'];

@@ -2,7 +2,7 @@
 // the Application and every other file.
 import type { Json } from '../../../../contracts/common/json.ts';
 import type { SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
-import { parseImage } from '../../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../../shared/kubernetes/image.ts';
 import { readField } from '../../source-changes.ts';
 import { findImageOverride } from '../objects.ts';
 import type { Attempt, Checkout } from './checkout.ts';

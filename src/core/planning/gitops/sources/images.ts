@@ -1,5 +1,5 @@
 import type { SourceChange } from '../../../../contracts/gitops/source.ts';
-import { parseImage } from '../../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../../shared/kubernetes/image.ts';
 
 /** Whether a change sets the image of a container. */
 export const isImage = ({ path }: SourceChange): boolean => path.at(-1) === 'image' && typeof path.at(-2) === 'object';

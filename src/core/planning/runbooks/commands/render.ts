@@ -1,8 +1,8 @@
 import { join } from 'shlex';
-import { toCliName } from '../../../../contracts/commands/aws.ts';
 import type { GuardRequest, GuardResult } from '../../../../contracts/config/guard.ts';
 import type { ConnectionType, ConnectorRequest } from '../../../../contracts/connectors/request.ts';
 import type { RunbookCommand } from '../../../../contracts/runbooks/definition.ts';
+import { toCliName } from '../../../../views/commands/aws.ts';
 import type { CommandGuard } from '../../../policy/command-guard/guard.ts';
 import {
   createRunbookError,

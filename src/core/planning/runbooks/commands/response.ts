@@ -1,7 +1,7 @@
 import type { Json } from '../../../../contracts/common/json.ts';
-import { normalizeLine, sanitizeText } from '../../../../contracts/common/text.ts';
 import type { ConnectorResponse } from '../../../../contracts/connectors/request.ts';
 import type { RunbookStep } from '../../../../contracts/runbooks/definition.ts';
+import { normalizeLine, sanitizeText } from '../../../../text/text.ts';
 import { parseUntrustedJson } from '../../../platform/common/parse-json.ts';
 import { redactJson, redactText } from '../../../platform/common/redaction.ts';
 import { attempt, createResolver, createRunbookError, isTrue, type Resolver, type Variables } from '../template.ts';

@@ -1,8 +1,8 @@
 import { Role, revokeCredentials, type User } from '../../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import { type AuditEntryDraft, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { sanitizeLine } from '../../../../text/text.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { SingleSignOn, SsoProfile } from '../../ports/sign-on.ts';
 import type { Store, Write } from '../../ports/storage.ts';

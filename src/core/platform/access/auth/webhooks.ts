@@ -1,5 +1,4 @@
 import { AlertSource } from '../../../../contracts/alerts/alert.ts';
-import { mappingNames, namedMappings } from '../../../../contracts/alerts/mappings.ts';
 import { type Webhook, webhookSecretPrefix } from '../../../../contracts/alerts/webhook.ts';
 import type {
   CreateWebhookRequest,
@@ -9,6 +8,7 @@ import type {
 } from '../../../../contracts/api/webhooks.ts';
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
 import { type Actor, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { mappingNames, namedMappings } from '../../../../shared/alerts/mappings.ts';
 import { compileExpression, type Expression } from '../../common/cel.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { commit } from '../../store/commit.ts';

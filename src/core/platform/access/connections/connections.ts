@@ -3,7 +3,6 @@ import type { Json } from '../../../../contracts/common/json.ts';
 import {
   allowsModelSql,
   credentialTypes,
-  formatAddress,
   getTargetRolePrefix,
   type NamedConnection,
 } from '../../../../contracts/connectors/connection.ts';
@@ -14,6 +13,7 @@ import {
   parseSecret,
 } from '../../../../contracts/connectors/credential.ts';
 import { type Actor, type EventName, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { formatAddress } from '../../../../views/connectors/connection.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store, Write } from '../../ports/storage.ts';
 import { commit } from '../../store/commit.ts';

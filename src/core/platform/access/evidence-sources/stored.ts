@@ -1,9 +1,6 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import {
-  formatSourceOptions,
-  type PutEvidenceSourceRequest,
-  type StoredSource,
-} from '../../../../contracts/diagnosis/evidence-sources.ts';
+import type { PutEvidenceSourceRequest, StoredSource } from '../../../../contracts/diagnosis/evidence-sources.ts';
+import { formatSourceOptions } from '../../../../views/diagnosis/evidence-sources.ts';
 import { redactText } from '../../common/redaction.ts';
 import type { InventoryCluster } from '../../ports/cluster.ts';
 import type { EvidenceLookup } from '../../ports/evidence-sources.ts';

@@ -1,6 +1,6 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { truncateText } from '../../../../text/text.ts';
 import { redactText } from '../../common/redaction.ts';
 import type { EvidenceClient } from '../../ports/evidence-sources.ts';
 

@@ -5,16 +5,16 @@ import type { ConnectionInfo } from '../../../../contracts/connectors/request.ts
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { listAllSteps, type Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import type { AnyRequest } from '../../../../contracts/remediation/request.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
 import {
   canAccessProject,
   findConnectionOwner,
   findOwningProject,
-  formatScope,
   getProjectLimit,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
+import type { AnyRequest } from '../../../../shared/remediation/request.ts';
+import { formatScope } from '../../../../views/tenancy/project.ts';
 import type { Store } from '../../ports/storage.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';

@@ -1,4 +1,5 @@
-import { type Change, formatFieldName } from '../../../../contracts/changes/change.ts';
+import type { Change } from '../../../../contracts/changes/change.ts';
+import { formatFieldName } from '../../../../views/changes/change.ts';
 
 /**
  * Removes what the members of a project may not see. They learn which fields of a cluster-scoped object changed, because

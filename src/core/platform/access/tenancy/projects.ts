@@ -4,11 +4,11 @@ import { tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
 import {
   canAccessProject,
   findOwningProject,
-  formatScope,
   getProjectLimit,
   type Location,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
+import { formatScope } from '../../../../views/tenancy/project.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store } from '../../ports/storage.ts';
 import { commit } from '../../store/commit.ts';

@@ -1,7 +1,8 @@
 // Finds credentials by the name in front of them: in YAML, JSON, INI, XML, source code, flags, headers and URLs.
-import type { Span } from '../../../../contracts/common/spans.ts';
-import { findMatches, isCommonErrorWord } from '../../../../contracts/common/text.ts';
+
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
+import type { Span } from '../../../../text/spans.ts';
+import { findMatches, isCommonErrorWord } from '../../../../text/text.ts';
 import { classifyName, isPasswordLike, isPlain, isSecretValue, type NameClass, nameKeywords } from './names.ts';
 
 const maxPlainLength = 200;

@@ -1,6 +1,6 @@
 import { rules as secretlintRules } from '@secretlint/secretlint-rule-preset-recommend';
-import { mergeSpans, type Span } from '../../../../contracts/common/spans.ts';
-import { compileTrustedPattern } from '../../../../contracts/common/text.ts';
+import { mergeSpans, type Span } from '../../../../text/spans.ts';
+import { compileTrustedPattern } from '../../../../text/text.ts';
 import { findAssignedSecrets } from './assignments.ts';
 import { identifierName, isGenerated, isPasswordLike, isPlain, isReference, isSecretVariable } from './names.ts';
 import { blankPublicForms, findTraceArguments } from './standard-forms.ts';

@@ -1,7 +1,7 @@
 // Judges a value by its form. Configuration is masked unless it has a harmless form. Free text cannot be treated that
 // way, so only tokens with the form of a password are masked there.
 
-import type { Span } from '../../../../contracts/common/spans.ts';
+import type { Span } from '../../../../text/spans.ts';
 import { vaultUsername } from './find-secrets.ts';
 import { toSnakeCase } from './names.ts';
 import { isNamedIdentifier, isUuid } from './standard-forms.ts';

@@ -2,7 +2,7 @@
 // many places that mask text, so that none of those can omit them.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import type { Span } from '../../../../contracts/common/spans.ts';
+import type { Span } from '../../../../text/spans.ts';
 import { compilePattern, createPatternBudget } from '../patterns.ts';
 
 const current = new AsyncLocalStorage<readonly string[]>();

@@ -1,6 +1,6 @@
 // Finds personal data by its checksum or structure. What has neither is found only after its name.
-import type { Span } from '../../../../contracts/common/spans.ts';
-import { compileTrustedPattern, findMatches } from '../../../../contracts/common/text.ts';
+import type { Span } from '../../../../text/spans.ts';
+import { compileTrustedPattern, findMatches } from '../../../../text/text.ts';
 import { findOwnPatterns } from './own-patterns.ts';
 
 /** Checks the last digit of a card number. See ISO/IEC 7812-1, annex B. */

@@ -1,8 +1,8 @@
 // Identifiers and credentials that are known by a documented form or position, however random or plain they look.
 // Input is untrusted, so every repetition that can fail has a bound.
 
-import type { Span } from '../../../../contracts/common/spans.ts';
-import { findMatches } from '../../../../contracts/common/text.ts';
+import type { Span } from '../../../../text/spans.ts';
+import { findMatches } from '../../../../text/text.ts';
 
 /** The partition, service, Region and account of an ARN. Source: the IAM identifiers reference. */
 const arnStart = /\barn:aws[a-z-]{0,10}:[a-z\d-]{1,40}:[a-z\d-]{0,30}:(?:\d{12}|aws)?:/;

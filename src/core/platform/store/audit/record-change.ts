@@ -1,7 +1,8 @@
-import { describeCredential, type Principal } from '../../../../contracts/auth/principal.ts';
+import type { Principal } from '../../../../contracts/auth/principal.ts';
 import { isContainer } from '../../../../contracts/common/json.ts';
-import { truncateText } from '../../../../contracts/common/text.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { truncateText } from '../../../../text/text.ts';
+import { describeCredential } from '../../../../views/auth/principal.ts';
 import { type Difference, diffWhole } from '../../common/diff.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store } from '../../ports/storage.ts';

@@ -2,11 +2,12 @@
 import { describe, expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../../src/contracts/aws/evidence.ts';
 import { Declarations } from '../../../../../src/contracts/config/declarations.ts';
-import { listOpenWarnings, summarizeSafety } from '../../../../../src/contracts/remediation/safety.ts';
+import { listOpenWarnings } from '../../../../../src/contracts/remediation/safety.ts';
 import { PlanStep } from '../../../../../src/contracts/remediation/step.ts';
 import { checkSafety } from '../../../../../src/core/actions/safety/check-safety.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { addDeclarations } from '../../../../../src/core/planning/live-state.ts';
+import { summarizeSafety } from '../../../../../src/views/remediation/safety.ts';
 import { type Fields, object, type Release, type Scenario, toCluster, toInput, workload } from './world.ts';
 
 function check(scenario: Scenario) {

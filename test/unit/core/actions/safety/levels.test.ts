@@ -3,16 +3,13 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AwsEvidence } from '../../../../../src/contracts/aws/evidence.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
-import {
-  listOpenWarnings,
-  type SafetyLevel,
-  summarizeSafety,
-} from '../../../../../src/contracts/remediation/safety.ts';
+import { listOpenWarnings, type SafetyLevel } from '../../../../../src/contracts/remediation/safety.ts';
 import { PlanStep } from '../../../../../src/contracts/remediation/step.ts';
 import { isTrusted, ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
 import { checkSafety } from '../../../../../src/core/actions/safety/check-safety.ts';
 import type { PlanInIncident } from '../../../../../src/core/actions/safety/effect.ts';
 import { checkPlan, findNewObjection } from '../../../../../src/core/planning/check-plan.ts';
+import { summarizeSafety } from '../../../../../src/views/remediation/safety.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
 import { type Fields, object, type Release, type Scenario, toCluster, toInput, workload } from './world.ts';
 

@@ -7,12 +7,12 @@ import * as z from 'zod';
 import { isRevertAction } from '../../../../../src/contracts/changes/revert.ts';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../../src/contracts/kubernetes/quantity.ts';
 import type { SafetyRuleId } from '../../../../../src/contracts/remediation/safety.ts';
 import type { PlanStep } from '../../../../../src/contracts/remediation/step.ts';
 import { actions } from '../../../../../src/core/actions/registry.ts';
 import { checkSafety, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
+import { parseQuantity } from '../../../../../src/shared/kubernetes/quantity.ts';
 import { memory, node, object, ownedBy, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { summarizeCustomResource } from '../../../../../src/contracts/kubernetes/custom-resources.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
+import { summarizeCustomResource } from '../../../../../src/shared/kubernetes/custom-resources.ts';
 import { cluster, object } from '../../../../support/builders/network.ts';
 import { ago, event } from '../../../../support/builders/objects.ts';
 import { unschedulableCart } from '../../../../support/builders/scheduling.ts';

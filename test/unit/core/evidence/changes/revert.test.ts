@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { describeFieldDiff, FieldDiff } from '../../../../../src/contracts/changes/change.ts';
+import { FieldDiff } from '../../../../../src/contracts/changes/change.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { isInEffect, revertFields } from '../../../../../src/core/evidence/changes/revert.ts';
+import { describeFieldDiff } from '../../../../../src/views/changes/change.ts';
 
 function revert(before: unknown, after: unknown, current = after): unknown {
   const result = revertFields(current, diffObjects(before, after));

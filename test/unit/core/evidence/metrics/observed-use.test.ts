@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { formatObservation } from '../../../../../src/contracts/diagnosis/observation.ts';
 import type { MetricSeries } from '../../../../../src/contracts/diagnosis/signals.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { renderSignals } from '../../../../../src/core/llm/investigation/reads/signals.ts';
+import { formatObservation } from '../../../../../src/views/diagnosis/observation.ts';
 import { collectedAt } from '../../../../support/builders/objects.ts';
 import { buildApps, stateWithTelemetry, timeSeries } from './fixtures.ts';
 

@@ -5,8 +5,8 @@ import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { routes } from '../../../../../src/contracts/api/routes/registry.ts';
-import { buildConsoleHeaders, consolePaths, isConsolePath } from '../../../../../src/contracts/deployment/console.ts';
 import { type ConsoleFiles, loadConsoleFiles } from '../../../../../src/runtime/local/http/console-files.ts';
+import { buildConsoleHeaders, consolePaths, isConsolePath } from '../../../../../src/shared/deployment/console.ts';
 
 const script = `console.log(${JSON.stringify('x'.repeat(4000))});`;
 let root: string;

@@ -1,10 +1,10 @@
 // Measures whether the findings of a plan are still there.
 
 import { includesRevert } from '../../../../../contracts/changes/revert.ts';
-import { formatResource } from '../../../../../contracts/common/resource.ts';
 import { AnyKind } from '../../../../../contracts/kubernetes/core.ts';
 import { getOrigin, type Plan, type Target } from '../../../../../contracts/remediation/plan.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../../views/common/resource.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { needsSymptom } from '../../../../diagnosis/causes/registry.ts';
 import { findPodFailure } from '../../../../diagnosis/llm-precondition.ts';

@@ -1,10 +1,11 @@
 // Measures the runs of the Jobs and CronJobs that failed before a fix.
 
 import * as z from 'zod';
-import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../../contracts/kubernetes/core.ts';
 import { type Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../../views/common/resource.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
 import { toTarget } from '../../../../evidence/finding.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';

@@ -3,7 +3,7 @@ import { formatKind } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
 import { isKnownBuiltInKind, isKnownKind } from '../../../../../contracts/kubernetes/any-kind.ts';
 import { Condition, type KubeObject } from '../../../../../contracts/kubernetes/core.ts';
-import { parseQuantity } from '../../../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../../../shared/kubernetes/quantity.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../../diagnosis/revalidate.ts';
 import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';

@@ -1,4 +1,3 @@
-import { listGeneratedKinds } from '../../../../../contracts/kubernetes/dependents.ts';
 import type { Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
 import {
@@ -7,6 +6,7 @@ import {
   type PatchStep,
   targetsCluster,
 } from '../../../../../contracts/remediation/step.ts';
+import { listGeneratedKinds } from '../../../../../shared/kubernetes/dependents.ts';
 import { changesPodTemplate } from '../../../../actions/patch.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { isLongRunning } from '../../../../evidence/cluster/workloads/kinds.ts';

@@ -3,14 +3,15 @@
 import * as z from 'zod';
 import { includesRevert } from '../../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../../contracts/common/json.ts';
-import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
-import { formatCount } from '../../../../../contracts/common/text.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
-import { describePendingDeletion } from '../../../../../contracts/kubernetes/dependents.ts';
 import { Usage } from '../../../../../contracts/learning/episode.ts';
 import { type Plan, Target } from '../../../../../contracts/remediation/plan.ts';
 import type { DeleteStep } from '../../../../../contracts/remediation/step.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
+import { describePendingDeletion } from '../../../../../shared/kubernetes/dependents.ts';
+import { formatCount } from '../../../../../text/text.ts';
+import { formatResource } from '../../../../../views/common/resource.ts';
 import { listRemovedPods } from '../../../../actions/safety/effects/effects.ts';
 import { listReaders } from '../../../../diagnosis/changes/exposure.ts';
 import type { RevalidationResult } from '../../../../diagnosis/revalidate.ts';

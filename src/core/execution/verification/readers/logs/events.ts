@@ -1,8 +1,8 @@
 // Reads the requests and errors that a workload has logged in a period.
 
 import type { Resource } from '../../../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../../../text/text.ts';
 import { findClient, findDuration, findWriteMethod } from '../../../../evidence/logs/access-fields.ts';
 import {
   isMonitoring,

@@ -1,7 +1,8 @@
 // Measures the requests and errors in the logs of the watched workloads.
 import * as z from 'zod';
-import { formatResource, type Resource } from '../../../../../contracts/common/resource.ts';
+import type { Resource } from '../../../../../contracts/common/resource.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../../contracts/remediation/verification.ts';
+import { formatResource } from '../../../../../views/common/resource.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { excuseSlowStart, slotSeconds } from '../../slots.ts';

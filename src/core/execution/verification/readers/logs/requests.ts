@@ -2,8 +2,8 @@
 
 import { quantile } from 'simple-statistics';
 import * as z from 'zod';
-import { formatCount, truncateText } from '../../../../../contracts/common/text.ts';
 import type { Measurement } from '../../../../../contracts/remediation/verification.ts';
+import { formatCount, truncateText } from '../../../../../text/text.ts';
 import { clientClosedStatus } from '../../../../evidence/logs/entries.ts';
 import type { Count } from '../../significance.ts';
 import { getSlowMilliseconds, getUsualShare, measureRequests, minFailures, usualQuantile } from '../../slots.ts';

@@ -3,8 +3,8 @@ import type { AwsLogSource, TimeRange } from '../../../../../contracts/aws/evide
 import { logGroup } from '../../../../../contracts/aws/resource-types/cloudwatch.ts';
 import { type AwsRef, formatAwsRef } from '../../../../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../../../../contracts/common/errors.ts';
-import { sanitizeText } from '../../../../../contracts/common/text.ts';
 import { compareByTime, type Instant } from '../../../../../contracts/common/time.ts';
+import { sanitizeText } from '../../../../../text/text.ts';
 import { isDescribable } from '../../../../diagnosis/aws/collect.ts';
 import { formatEvent } from '../../../../evidence/aws/view.ts';
 import { maskText } from '../../../../platform/common/masking.ts';

@@ -3,8 +3,8 @@ import type { AwsAlarm, AwsEvidence, AwsLink, AwsResourceEvidence } from '../../
 import { metricSource } from '../../../../../contracts/aws/resource-types/cloudwatch.ts';
 import { awsResourceTypes, findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
 import { AwsKind, type AwsRef, formatAwsRef } from '../../../../../contracts/aws/resources.ts';
-import { formatResource } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
+import { formatResource } from '../../../../../views/common/resource.ts';
 import { findAwsClients } from '../../../../diagnosis/aws/clients.ts';
 import { isDescribable } from '../../../../diagnosis/aws/collect.ts';
 import { toAwsResource } from '../../../../diagnosis/aws/links.ts';

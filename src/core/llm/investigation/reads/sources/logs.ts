@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { normalizeLine, sanitizeText } from '../../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
+import { normalizeLine, sanitizeText } from '../../../../../text/text.ts';
 import { compareStrings } from '../../../../evidence/state/cluster-state.ts';
 import { maskText } from '../../../../platform/common/masking.ts';
 import { redactText } from '../../../../platform/common/redaction.ts';

@@ -2,8 +2,8 @@
 // reaches the model only as an observation, never in the system prompt or in a tool's definition.
 import * as z from 'zod';
 import { Json, parseJson } from '../../../../../contracts/common/json.ts';
-import { normalizeLine, sanitizeText, truncateText } from '../../../../../contracts/common/text.ts';
 import { maxQuoteLength } from '../../../../../contracts/llm/investigation.ts';
+import { normalizeLine, sanitizeText, truncateText } from '../../../../../text/text.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import { maskJson, maskText } from '../../../../platform/common/masking.ts';
 import { parseUntrustedJson } from '../../../../platform/common/parse-json.ts';

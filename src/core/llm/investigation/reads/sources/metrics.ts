@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { TimeRange } from '../../../../../contracts/aws/evidence.ts';
-import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { toInstant, toMillis } from '../../../../../contracts/common/time.ts';
 import { getSeriesNamespace } from '../../../../../contracts/diagnosis/signals.ts';
+import { normalizeLine } from '../../../../../text/text.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../../../evidence/metrics/series-end.ts';
 import { maskText } from '../../../../platform/common/masking.ts';
 import { redactJson } from '../../../../platform/common/redaction.ts';

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { TimeRange } from '../../../../../contracts/aws/evidence.ts';
 import { toMendgateError } from '../../../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { addSeconds } from '../../../../../contracts/common/time.ts';
+import { normalizeLine } from '../../../../../text/text.ts';
 import { signalBudget } from '../../../../diagnosis/collect/run-queries.ts';
 import { maskText } from '../../../../platform/common/masking.ts';
 import type {

@@ -1,7 +1,7 @@
 // Finds the values that could be behind a field: those that hold its live value, and those next to where it would be.
 import { isRecord, type Json } from '../../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../../../../contracts/gitops/source.ts';
-import { parseImage } from '../../../../../contracts/kubernetes/image.ts';
+import { parseImage } from '../../../../../shared/kubernetes/image.ts';
 import { isJsonEqual } from '../../../../platform/common/json.ts';
 import { findContainer, listValueConventions } from '../../../helm-conventions.ts';
 import { isSourceOf, readField } from '../../../source-changes.ts';

@@ -1,0 +1,22 @@
+// Mendgate waits for users with two records: an approval request, and a request to run steps. They share their IDs.
+
+import type { ApprovalRequest, Votes } from '../../contracts/remediation/remediation.ts';
+import type { UserStepRequest } from '../../contracts/user-steps/request.ts';
+
+/** A request of either type. */
+export type AnyRequest = ApprovalRequest | UserStepRequest;
+
+/** A request with its votes, as a decision is applied to it. On a user's steps, approvers vote only to skip them. */
+export type Ballot = AnyRequest & Votes & Pick<ApprovalRequest, 'schedule' | 'askBeforeRollback'>;
+
+/** Joins a request with its votes. */
+export const toBallot = (request: AnyRequest): Ballot =>
+  request.kind === 'user_steps' ? { ...request, approvals: [], requiredApprovals: 1, ...request.skip } : request;
+
+/** Returns the request to store after a decision. */
+export function fromBallot(ballot: Ballot): AnyRequest {
+  if (ballot.kind !== 'user_steps') return ballot;
+  const { approvals, requiredApprovals, approvalsToSkip, skipsStep, approvedAlone, ...request } = ballot;
+  const skip = { approvals, requiredApprovals, approvalsToSkip, skipsStep, approvedAlone };
+  return request.skip ? { ...request, skip } : request;
+}

@@ -1,0 +1,127 @@
+import { addSeconds, Instant } from '../../contracts/common/time.ts';
+import { Header } from '../../contracts/incidents/header.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { Exhibit, type IncidentOverview } from '../../contracts/incidents/overview.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
+import { targetsCluster } from '../../contracts/remediation/step.ts';
+import { toSentence, truncateMiddle } from '../../text/text.ts';
+import { formatLocation } from '../aws/resources.ts';
+import { formatAwsLocation } from '../common/resource.ts';
+import { formatUtcMinute } from '../common/time.ts';
+import { opinionLabel } from '../llm/opinion.ts';
+
+type HeaderIncident = Pick<Incident, 'triage' | 'cluster' | 'namespace' | 'resource' | 'located' | 'isOutsideCluster'>;
+type HeaderProposal = Pick<Proposal, 'id' | 'plan' | 'cluster'>;
+
+const maxQuoteLength = 200;
+
+/**
+ * Builds the header of an incident.
+ *
+ * @param proposal - The plan that is shown below it. The header then has that plan's location and reason, because the
+ * plans of one incident can have different ones.
+ */
+export function describeHeader(
+  incident: HeaderIncident,
+  overview: IncidentOverview,
+  proposal?: HeaderProposal,
+): Header {
+  const { title, state, now = { text: overview.what }, caution, correction, explainedProposals } = overview;
+  const plan = proposal?.plan;
+  // Why is the one place that marks the model's part, so a model's plan for a cause from the rules has its own.
+  const isExplained = plan && explainedProposals.includes(proposal.id) && (plan.origin !== 'llm' || overview.isFromLlm);
+  return {
+    title,
+    severity: incident.triage?.severity,
+    location: describeLocation(incident, proposal),
+    // A plan takes the place of the next step, which has the caution otherwise.
+    now: plan && caution ? { ...now, text: `${now.text} ${caution}` } : now,
+    ...describeWhy(plan && !isExplained ? { title, state, correction, ...explainPlan(plan) } : overview, plan),
+  };
+}
+
+type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence'>;
+
+/** Builds the Why of a header, which needs no incident. `plan` is the one that is shown below it. */
+export function describeWhy(
+  cause: Cause & Pick<IncidentOverview, 'title' | 'correction'> & Partial<Pick<IncidentOverview, 'state'>>,
+  plan?: Plan,
+): Pick<Header, 'why' | 'evidence'> {
+  const { title, state, correction } = cause;
+  // What was observed of a fault that is over would read as if it continued.
+  const isOver = isHealthyAgain(state) || state === 'closed';
+  const exhibits = cause.evidence.filter(({ type }) => !isOver || type === 'change');
+  const isInTitle = exhibits.length > 0 && !isOver && !cause.isFromLlm && title.includes(cause.why.replace(/\.$/, ''));
+  // Only one exhibit fits above a plan, or two in place of the sentence.
+  const evidence = plan ? selectEvidence(exhibits, plan, isInTitle ? 2 : 1) : exhibits;
+  const opinion = plan?.opinion?.verdict === 'recommended' && !cause.isFromLlm ? plan.opinion.reason : undefined;
+  return {
+    why: [
+      ...(correction === undefined ? [] : [{ text: correction }]),
+      ...(isInTitle ? [] : [{ text: cause.why, isFromLlm: cause.isFromLlm }]),
+      ...(opinion === undefined ? [] : [{ text: toSentence(opinion), isFromLlm: true as const }]),
+    ],
+    evidence,
+  };
+}
+
+/** Returns the cause that a plan states itself. */
+export function explainPlan({ rootCause, origin, evidence }: Plan): Cause {
+  // The pods of a workload tend to report the same.
+  const distinct = [...new Map(evidence.map((line) => [line.message, line])).values()];
+  return {
+    why: toSentence(rootCause),
+    ...(origin === 'llm' && { isFromLlm: true }),
+    evidence: distinct
+      .filter(({ message }) => message !== rootCause)
+      .map(({ from, message }) => ({
+        type: 'log',
+        caption: `From ${from}`,
+        lines: [truncateMiddle(message, maxQuoteLength)],
+      })),
+  };
+}
+
+/** The diff of a blamed change adds the fault, so above a plan it would be taken for that plan's diff. */
+function selectEvidence(evidence: readonly Exhibit[], { reverses }: Plan, count: number): Exhibit[] {
+  const observed = evidence.filter(({ type }) => type !== 'change').slice(0, count);
+  const change = reverses === undefined ? evidence.find(({ type }) => type === 'change') : undefined;
+  return [...observed, ...(change ? [{ ...change, lines: [] }] : [])];
+}
+
+function describeLocation(incident: HeaderIncident, proposal: HeaderProposal | undefined): string {
+  const join = (...parts: (string | false | undefined)[]) => parts.filter(Boolean).join('/');
+  if (proposal === undefined) return join(!incident.isOutsideCluster && formatLocation(incident), incident.namespace);
+  const { target, steps } = proposal.plan;
+  const account = formatAwsLocation(target);
+  return join(account, (account === undefined || steps.some(targetsCluster)) && proposal.cluster, target.namespace);
+}
+
+const maxReadingAgeSeconds = 300;
+
+/** Returns when Now was measured, if that is so long before `at` that a reader has to be told. */
+export const findOldReadingTime = ({ now }: Pick<Header, 'now'>, at: Instant): Instant | undefined =>
+  now.at !== undefined && addSeconds(now.at, maxReadingAgeSeconds) < at ? now.at : undefined;
+
+/** Whether Now says more than the title. Without an alert or a measurement, as for a submitted plan, it does not. */
+export const hasNow = ({ title, now }: Pick<Header, 'title' | 'now'>): boolean => now.text !== toSentence(title);
+
+/** Formats Now for a reader at the time `at`. */
+export function formatNow(header: Pick<Header, 'now'>, at: Instant): string {
+  const { now } = header;
+  const readAt = findOldReadingTime(header, at);
+  return readAt ? `${now.text} Read at ${formatUtcMinute(readAt)}.` : now.text;
+}
+
+/** Formats what follows the title, as in `critical, prod/shop`. */
+export const formatContext = ({ severity, location }: Header): string =>
+  [severity, location].filter(Boolean).join(', ');
+
+/** Formats Why and its evidence as lines of text. A quoted line starts with `>`. */
+export const listWhyLines = ({ why, evidence }: Pick<Header, 'why' | 'evidence'>): string[] => [
+  ...why.map(({ text, isFromLlm }) => (isFromLlm ? `${text} (${opinionLabel})` : text)),
+  ...evidence.flatMap(({ type, caption, lines }) =>
+    type === 'log' ? lines.map((line) => `> ${line}`) : [caption, ...lines],
+  ),
+];

@@ -1,0 +1,5 @@
+import { Citation } from '../../contracts/knowledge/citation.ts';
+
+/** Formats a citation as one line, without the passage. */
+export const formatCitation = ({ id, document }: Citation): string =>
+  `[${id}] ${document.title} (${document.type}, ${document.path})`;

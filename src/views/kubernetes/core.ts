@@ -1,0 +1,2 @@
+/** The label that names the Service of an EndpointSlice. */
+export const serviceNameLabel = 'kubernetes.io/service-name';

@@ -1,0 +1,17 @@
+import { type CheckedParts, SafetyLevel, type SafetySummary } from '../../contracts/remediation/safety.ts';
+
+/** The names that users see for the levels. */
+export const safetyLevelLabels: Readonly<Record<SafetyLevel, string>> = {
+  routine: 'Routine',
+  review: 'Review',
+  danger: 'Danger',
+};
+
+/** Sorts what the safety check found in a plan by level. A plan that still needs values has not been checked. */
+export function summarizeSafety({ warnings = [], notes = [], inputs }: CheckedParts): SafetySummary {
+  const dangers = warnings.filter(({ isDanger }) => isDanger).map(({ message }) => message);
+  const toReview = warnings.filter(({ isDanger }) => !isDanger).map(({ message }) => message);
+  const summary = { dangers, toReview, notes: [...notes] };
+  if (dangers.length > 0) return { level: 'danger', ...summary };
+  return { level: toReview.length > 0 || inputs !== undefined ? 'review' : 'routine', ...summary };
+}

@@ -1,0 +1,5 @@
+import { Submitted } from '../../contracts/remediation/submission.ts';
+
+/** Names a submitter, such as `ada` or `owner with the token agent`. */
+export const describeSubmitter = ({ by, token }: Pick<Submitted, 'by' | 'token'>): string =>
+  token === undefined ? by : `${by} with the token ${token}`;
