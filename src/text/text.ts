@@ -53,14 +53,6 @@ export function truncateText(text: string, maxLength: number): string {
   return `${text.slice(0, splitsPair ? length - 1 : length).toWellFormed()}${ellipsis}`;
 }
 
-/** Like `truncateText`, but cuts the middle at spaces, because wrapped errors start with the operation and end with the cause. */
-export function truncateMiddle(text: string, maxLength: number): string {
-  if (text.length <= maxLength) return text.toWellFormed();
-  const head = text.slice(0, maxLength / 3).replace(/\s\S{0,30}$/, '');
-  const tail = text.slice(-(maxLength * 2) / 3).replace(/^\S{0,30}\s/, '');
-  return `${head} ${ellipsis} ${tail}`.toWellFormed();
-}
-
 // Control characters can manipulate terminals, and bidirectional overrides can disguise text.
 const unsafeCharacters = /(?![\t\n])\p{Cc}|[\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 

@@ -2,7 +2,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { sanitizeLine, truncateMiddle } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { listDiffLines } from '../../views/changes/report.ts';
 import { describeEstimate, describeMergedRules } from '../../views/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
@@ -105,7 +106,7 @@ const formatDiff = ({ change }: CitedLine): string[] => (change ? listDiffLines(
 const shortenMessage = (message: string): string =>
   message.length <= maxEvidenceLength
     ? message
-    : truncateMiddle(message.replace(requestIdPattern, '').replace(/ ?\(\)/g, ''), maxEvidenceLength);
+    : shortenAround(message.replace(requestIdPattern, '').replace(/ ?\(\)/g, ''), maxEvidenceLength);
 
 const minOverlap = 40;
 /** Whether a message shares a long substring with an earlier line. */

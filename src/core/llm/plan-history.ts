@@ -5,7 +5,8 @@ import type { Episode } from '../../contracts/learning/episode.ts';
 import { compareOperations, type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import type { VerificationView } from '../../contracts/remediation/verification.ts';
-import { addPeriod, truncateMiddle, truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { addPeriod, truncateText } from '../../text/text.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { getPlanLabel, stepLabels } from '../../views/incidents/lifecycle.ts';
 import { maskText } from '../platform/common/masking.ts';
@@ -82,7 +83,7 @@ export function describeOutputs(history: PlanHistory, sendLogs: boolean, maxLeng
       listOperations(proposal, history).flatMap((record) => {
         const { log } = record.output;
         if (typeof log !== 'string' || log === '') return [];
-        return { from: labelOutput(proposal, record), text: truncateMiddle(maskText(log), maxLength) };
+        return { from: labelOutput(proposal, record), text: shortenAround(maskText(log), maxLength) };
       }),
     )
     .slice(-maxOutputs);

@@ -7,7 +7,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { findFailedStep, type UserReport } from '../../contracts/user-steps/report.ts';
 import { listUnacknowledged, type UserStepRequest } from '../../contracts/user-steps/request.ts';
 import { toBallot } from '../../shared/remediation/request.ts';
-import { truncateMiddle } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { listStepReports } from '../../views/user-steps/status-line.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { cleanRemark } from '../approvals/comments.ts';
@@ -170,7 +170,7 @@ function readResults(request: ReportRequest, positions: readonly number[]): Pick
 
 /** Output is masked before it is shortened, because a cut could hide what a secret is recognized by. */
 const cleanOutput = (output: string | undefined, maxLength: number): string | undefined =>
-  truncateMiddle(cleanRemark(output ?? '').trim(), maxLength) || undefined;
+  shortenAround(cleanRemark(output ?? '').trim(), maxLength) || undefined;
 
 /**
  * Stores the present objections, because the workflow's last look can be minutes old. This is a transaction of its own,

@@ -5,7 +5,8 @@ import { Exhibit, type IncidentOverview } from '../../contracts/incidents/overvi
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
-import { toSentence, truncateMiddle } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { toSentence } from '../../text/text.ts';
 import { formatLocation } from '../aws/resources.ts';
 import { formatAwsLocation } from '../common/resource.ts';
 import { formatUtcMinute } from '../common/time.ts';
@@ -78,7 +79,7 @@ export function explainPlan({ rootCause, origin, evidence }: Plan): Cause {
       .map(({ from, message }) => ({
         type: 'log',
         caption: `From ${from}`,
-        lines: [truncateMiddle(message, maxQuoteLength)],
+        lines: [shortenAround(message, maxQuoteLength)],
       })),
   };
 }
