@@ -1,5 +1,5 @@
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
-import { decodeText } from './files.ts';
+import { decodeText } from '../../text/decode.ts';
 import { findKindByFileName } from './kinds.ts';
 import type { ObjectGroup } from './parser.ts';
 

@@ -1,13 +1,15 @@
 import * as yaml from 'yaml';
-import { decodeText } from './files.ts';
+import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
 
 /** Parsing 1 to 2 MB of YAML takes about a second and 100 MB of memory. */
 const maxYamlChars = 16 * 1024 * 1024;
 
 /** Parses a JSON or YAML file, detecting the format from its content. Errors are passed to `report`, not thrown. */
 export function parseDocuments(name: string, bytes: Uint8Array, report: (problem: string) => void): unknown[] {
-  const text = removeTerminalText(decodeText(bytes));
+  const encoding = detectEncoding(bytes);
+  const text = removeTerminalText(decodeText(bytes, encoding ?? 'utf-8'));
   if (text.includes('\0')) report('binary');
+  else if (encoding === undefined) report('unknown text encoding: save it as UTF-8');
   else if (!/\S/.test(text)) report('empty');
   else if (/^\s*[[{]/.test(text) || objectStart.exec(text)?.[0].startsWith('{'))
     return parseJsonDocuments(name, text, report);
@@ -18,7 +20,7 @@ export function parseDocuments(name: string, bytes: Uint8Array, report: (problem
 const objectStart = /^(?:\{\s{0,20}"(?:kind|apiVersion|items)"|(?:- )?(?:apiVersion|kind): )/m;
 
 /** Whether the start of a file looks like Kubernetes objects in JSON or YAML. */
-export const hasObjects = (head: Uint8Array): boolean => objectStart.test(decodeText(head));
+export const hasObjects = (head: Uint8Array): boolean => objectStart.test(decodeLeniently(head));
 
 /** Removes shell prompts and kubectl's own messages, which are often captured with its output. */
 const removeTerminalText = (text: string): string =>

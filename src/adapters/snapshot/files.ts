@@ -129,34 +129,3 @@ export const byCodePoint = (a: string, b: string): number => (a < b ? -1 : a > b
 /** Describes a file system error by its code. The message contains absolute paths, which vary between machines. */
 export const describeReadError = (error: unknown): string =>
   error instanceof Error && 'code' in error ? `cannot be read (${error.code})` : 'cannot be read';
-
-const encodingSampleBytes = 256;
-
-/**
- * Decodes UTF-8, UTF-16 (written by PowerShell) or Windows-1252. Never throws; binary data keeps its NUL bytes.
- *
- * @param head - The start of the file, if `bytes` is a later part of it.
- */
-export function decodeText(bytes: Uint8Array, head: Uint8Array = bytes): string {
-  const utf16 = detectUtf16(head);
-  if (utf16 !== undefined) return new TextDecoder(utf16).decode(bytes);
-  const text = new TextDecoder('utf-8').decode(bytes);
-  // Fall back only if the text has invalid bytes and no valid non-ASCII UTF-8 character.
-  return text.includes('\ufffd') && !/[\u0080-\ufffc]/.test(text)
-    ? new TextDecoder('windows-1252').decode(bytes)
-    : text;
-}
-
-/** Detects UTF-16 from a byte order mark, or from the alternating zero bytes of ASCII characters. */
-export function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
-  if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le';
-  if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be';
-  const sample = head.subarray(0, encodingSampleBytes);
-  const zeros = [0, 1].map((odd) => sample.filter((byte, index) => index % 2 === odd && byte === 0).length) as [
-    number,
-    number,
-  ];
-  const [even, odd] = zeros;
-  if (odd > sample.length / 4 && even === 0) return 'utf-16le';
-  return even > sample.length / 4 && odd === 0 ? 'utf-16be' : undefined;
-}

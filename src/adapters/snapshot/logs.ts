@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { decodeLeniently } from '../../text/decode.ts';
 import { compileTrustedPattern } from '../../text/text.ts';
-import { decodeText, describeReadError, type SnapshotFile } from './files.ts';
+import { describeReadError, type SnapshotFile } from './files.ts';
 
 /** The position of a container's log in a file. `to` is exclusive. */
 export interface ByteRange {
@@ -76,8 +77,6 @@ export interface LogIndex {
 
 /** Only the end of a log is read. */
 export const maxLogBytes = 1024 * 1024;
-/** Enough to detect the encoding. */
-const headBytes = 256;
 
 /** Creates an empty log index. `add` returns false for files that are not logs. */
 export function createLogIndex(): LogIndex {
@@ -176,7 +175,7 @@ async function readTail(
     const length = Math.min(end - from, request.maxBytes ?? maxLogBytes);
     // Start at an even offset in case the log is UTF-16.
     const start = end - length + ((end - length - from) % 2);
-    const text = decodeText(await file.read(start, end), await file.read(from, from + headBytes));
+    const text = decodeLeniently(await file.read(start, end));
     const complete = start > from ? text.slice(text.indexOf('\n') + 1) : text;
     const lines = lastLines(complete, request.lines);
     // An archive keeps only the last megabyte, so a file of exactly that size has been cut too.

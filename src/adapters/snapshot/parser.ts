@@ -2,9 +2,9 @@ import { formatIssues } from '../../contracts/common/errors.ts';
 import { isRecord } from '../../contracts/common/json.ts';
 import { getApiVersion, type Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { isCustomResourceType, summarizeCustomResource } from '../../shared/kubernetes/custom-resources.ts';
+import { decodeLeniently } from '../../text/decode.ts';
 import { convertToCurrentVersion } from './api-versions.ts';
 import { parseDocuments } from './documents.ts';
-import { decodeText } from './files.ts';
 import { findKind, findKindByFileName, findKindWithUnsupportedVersion } from './kinds.ts';
 import { createTimestampTracker, findNewestTimestamp, type TimestampTracker } from './timestamps.ts';
 
@@ -144,5 +144,5 @@ export function parseSnapshotFile(
 }
 
 const mentionsObjects = (bytes: Uint8Array): boolean =>
-  /\b(?:apiVersion|kind|metadata)"?:/.test(decodeText(bytes.subarray(0, 4096)));
+  /\b(?:apiVersion|kind|metadata)"?:/.test(decodeLeniently(bytes.subarray(0, 4096)));
 const isListKind = (kind: unknown): boolean => typeof kind === 'string' && kind.endsWith('List');

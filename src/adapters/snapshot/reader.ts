@@ -16,6 +16,7 @@ import {
 import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.ts';
+import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
 import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { citeFile, citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { fromApiObject } from '../../views/kubernetes/any-kind.ts';
@@ -25,9 +26,7 @@ import { hasObjects } from './documents.ts';
 import {
   byCodePoint,
   createMemoryFile,
-  decodeText,
   describeReadError,
-  detectUtf16,
   listSnapshotFiles,
   maxTotalBytes,
   type SnapshotFile,
@@ -83,7 +82,8 @@ export async function openSnapshot(source: string): Promise<Snapshot | { exporte
 
 /** `schema` is the first key of an export, or the last if a tool has sorted them. */
 async function isExportedIncident(file: SnapshotFile): Promise<boolean> {
-  const read = async (from: number) => decodeText(await file.read(from, from + headBytes).catch(() => Buffer.alloc(0)));
+  const read = async (from: number) =>
+    decodeLeniently(await file.read(from, from + headBytes).catch(() => Buffer.alloc(0)));
   return (
     /^\s*\{\s*"schema"\s*:\s*"mendgate\.incident-snapshot\//.test(await read(0)) ||
     /"schema"\s*:\s*"mendgate\.incident-snapshot\/\d+"\s*\}\s*$/.test(await read(Math.max(0, file.bytes - headBytes)))
@@ -142,7 +142,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       });
       return;
     }
-    const isUtf16 = detectUtf16(head) !== undefined && stored.bytes <= maxFileBytes;
+    const isUtf16 = detectEncoding(head)?.startsWith('utf-16') && stored.bytes <= maxFileBytes;
     const file = isUtf16 ? createMemoryFile(stored.path, Buffer.from(decodeText(await stored.read()))) : stored;
     const ranges = await logs.addEmbedded(file);
     const size = ranges.reduce((sum, { from, to }) => sum + to - from, 0);

@@ -4,6 +4,7 @@ import { parseInstant } from '../../contracts/common/time.ts';
 import { isInNamespace, type SignalItem, SignalType, signalSchemas } from '../../contracts/diagnosis/signals.ts';
 import type { SignalQuery, SignalSource } from '../../core/platform/ports/evidence-sources.ts';
 import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
+import { decodeText } from '../../text/decode.ts';
 import type { SnapshotFile } from './files.ts';
 
 /** The valid rows of a signal file and the errors in the others. */
@@ -139,7 +140,7 @@ export function createSignalIndex(): SignalIndex {
       if (signal === undefined || segments.length > 2) return false;
       const document = await file
         .read()
-        .then((bytes) => JSON.parse(bytes.toString()))
+        .then((bytes) => JSON.parse(decodeText(bytes)))
         .catch(() => undefined);
       const rows = isKubernetesDocument(document) ? undefined : parseSignalRows(signal, document);
       if (rows === undefined) return false;

@@ -140,6 +140,7 @@ function findViolations(path: string, text: string): string[] {
         coreFeatures.includes(prefix) ? findModule(target)?.module === prefix : target.startsWith(prefix),
       );
     }
+    if (path === 'src/text/decode.ts') return specifier === 'jschardet';
     if (base.includes(rule.module)) return specifier === 'zod';
     return !(/^src\/(core|asl)\//.test(path) && ioPackages.test(specifier));
   };

@@ -1,4 +1,5 @@
 import { readWithinLimit } from '../../../shared/common/streams.ts';
+import { decodeLeniently, decodeText, detectEncoding } from '../../../text/decode.ts';
 import { invalidFile } from './document.ts';
 
 /** A file's content, in pieces of any size. */
@@ -8,7 +9,7 @@ export type Bytes = AsyncIterable<Uint8Array>;
 export const mib = 1024 * 1024;
 const headSize = 8192;
 const pieceSize = 65_536;
-const lineFeed = 0x0a;
+const blockSize = 2 * mib;
 
 /** Passes the first 8 KiB and the complete stream to `read`, and closes the stream afterwards. */
 export async function* withHead<T>(
@@ -50,65 +51,41 @@ export async function readAll<T extends { length: number }>(stream: AsyncIterabl
   return pieces;
 }
 
-function detectEncoding(head: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  const start = head.toString('latin1', 0, 16);
-  if (/^(\xff\xfe|([^\0]\0){8})/.test(start)) return 'utf-16le';
-  return /^(\xfe\xff|(\0[^\0]){8})/.test(start) ? 'utf-16be' : 'utf-8';
-}
-
 /** Decodes the start of a file, for format detection. */
-export const decodeHead = (head: Buffer): string => new TextDecoder(detectEncoding(head)).decode(head);
-
-function isBinary(head: Buffer): boolean {
-  const text = decodeHead(head);
-  // Logs contain ANSI color sequences, whose escape character is followed by a bracket.
-  const controls = text.match(/(?!\s)[\p{Cc}\p{Co}](?!\[)/gu)?.length ?? 0;
-  return text.startsWith('%PDF-') || controls > text.length * 0.02;
-}
-
-const utf8 = new TextDecoder('utf-8');
-const windows1252 = new TextDecoder('windows-1252');
-
-/** Chooses the encoding per line, because the first byte that is not UTF-8 can be anywhere in a file. */
-function decodeLines(bytes: Buffer): string {
-  const text = utf8.decode(bytes);
-  if (!text.includes('\ufffd')) return text;
-  const lines = bytes.toString('latin1').split('\n');
-  return text
-    .split('\n')
-    .map((line, index) => {
-      const isUtf8 = !line.includes('\ufffd') || /[\u0080-\ufffc]/.test(line);
-      return isUtf8 ? line : windows1252.decode(Buffer.from(lines[index] ?? '', 'latin1'));
-    })
-    .join('\n');
-}
+export const decodeHead = (head: Buffer): string => decodeLeniently(head);
 
 /**
- * Decodes UTF-8, UTF-16 or Windows-1252 and removes the byte order mark.
+ * Decodes a file that may be too large to hold in memory, in blocks of whole lines. The first block can be ASCII, so
+ * each one is decoded by itself, unless the file starts in UTF-16.
  *
- * @throws MendgateError `InvalidInput` if the content is not text.
+ * @throws EncodingError if a block is not text, or its encoding is uncertain.
  */
-export async function* decodeText(head: Buffer, bytes: Bytes): AsyncGenerator<string> {
-  if (isBinary(head)) throw invalidFile('The file is binary', 'Export it as Markdown, HTML, CSV or plain text.');
+export async function* decodeStream(head: Buffer, bytes: Bytes): AsyncGenerator<string> {
   const encoding = detectEncoding(head);
-  if (encoding !== 'utf-8') {
+  if (encoding?.startsWith('utf-16')) {
     const decoder = new TextDecoder(encoding);
     for await (const piece of bytes) yield decoder.decode(piece, { stream: true });
     return;
   }
-  let rest = Buffer.alloc(0);
-  for await (const piece of bytes) {
-    rest = Buffer.concat([rest, piece]);
-    // A very long line is cut before the first byte of a character.
-    const end =
-      rest.length > mib
-        ? Math.max(
-            rest.length - 4,
-            rest.findLastIndex((byte) => (byte & 0xc0) !== 0x80),
-          )
-        : rest.lastIndexOf(lineFeed) + 1;
-    yield decodeLines(rest.subarray(0, end));
-    rest = rest.subarray(end);
+  let pieces: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for await (const piece of bytes) {
+      pieces.push(piece);
+      size += piece.length;
+      if (size < blockSize) continue;
+      const block = Buffer.concat(pieces);
+      // A very long line is cut at a space, which is not part of any other character.
+      const end = block.lastIndexOf('\n') + 1 || block.lastIndexOf(' ') + 1 || block.length;
+      pieces = [];
+      yield decodeText(block.subarray(0, end));
+      pieces = [block.subarray(end)];
+      size = block.length - end;
+    }
+  } catch (error) {
+    // The start of a truncated archive is still of use.
+    if (pieces.length > 0) yield decodeLeniently(Buffer.concat(pieces));
+    throw error;
   }
-  yield decodeLines(rest);
+  yield decodeText(Buffer.concat(pieces));
 }

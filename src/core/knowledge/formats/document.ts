@@ -1,5 +1,7 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { DocumentRef } from '../../../contracts/knowledge/document.ts';
+import { EncodingError } from '../../../text/decode.ts';
+import { capitalize } from '../../../text/text.ts';
 
 /** A part of a document with its heading, which may be empty. */
 export interface Section {
@@ -30,6 +32,7 @@ export const invalidFile = (message: string, hint: string): MendgateError =>
 /** Converts an exception to a result. Exceptions from parser libraries mean that the file is malformed. */
 export function toParseError(path: string, error: unknown): ParseError {
   if (error instanceof MendgateError) return { kind: 'error', path, message: `${error.message}. ${error.hint}` };
+  if (error instanceof EncodingError) return { kind: 'error', path, message: `${capitalize(error.message)}.` };
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const reason = cause instanceof Error ? cause.message : String(cause);
   return { kind: 'error', path, message: `The file cannot be read (${reason}). Export it again.` };

@@ -2,7 +2,7 @@ import type { FileFormat } from '../../../contracts/knowledge/format.ts';
 import { normalizeLine, sanitizeText } from '../../../text/text.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
-import { type Bytes, decodeHead, decodeText, mib, readAll, withHead } from './bytes.ts';
+import { type Bytes, decodeHead, decodeStream, mib, readAll, withHead } from './bytes.ts';
 import { invalidFile, type ParseResult, toParseError } from './document.ts';
 import { hasLogLines, parseLog } from './logs.ts';
 import { parseHtml, parseMarkdown, parsePlainText } from './pages.ts';
@@ -43,7 +43,7 @@ function detectFormat(path: string, start: string): FileFormat {
 
 async function* parseText({ path, format: requested }: SourceFile, head: Buffer, bytes: Bytes): Results {
   const format = requested ?? detectFormat(path, decodeHead(head));
-  const text = decodeText(head, bytes);
+  const text = decodeStream(head, bytes);
   if (format === 'log') yield* parseLog(path, text);
   else if (format === 'csv') yield* parseTickets(path, text);
   else if (format !== 'slack') yield pageParsers[format](path, (await readAll(text, maxPageSize)).join(''));
@@ -56,7 +56,7 @@ async function* parseText({ path, format: requested }: SourceFile, head: Buffer,
 
 async function* parseSlackExport(path: string, entries: readonly ArchiveEntry[]): Results {
   const readJson = async (entry: ArchiveEntry) =>
-    (await readAll(withHead(entry.read(), decodeText), maxJsonSize)).join('');
+    (await readAll(withHead(entry.read(), decodeStream), maxJsonSize)).join('');
   let users = new Map<string, string>();
   for (const entry of entries.filter(({ name }) => /(^|\/)(org_)?users\.json$/.test(name))) {
     try {

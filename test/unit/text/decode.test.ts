@@ -1,0 +1,32 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { decodeText } from '../../../src/text/decode.ts';
+
+const readFixture = (name: string) => readFileSync(new URL(`../../fixtures/files/${name}`, import.meta.url));
+const toBytes = (text: string) => Buffer.from(text, 'latin1');
+const header = 'Number,Short description\nINC1,';
+
+test.for<[string, Uint8Array, string]>([
+  ['UTF-16 from PowerShell', readFixture('utf16-runbook.yaml'), 'name: kubernetes-restart-deployment'],
+  ['a runbook in Windows-1252', readFixture('cp1252-runbook.yaml'), 'Redémarrer un déploiement'],
+  ['a Russian export', readFixture('tickets-cp1251.csv'), 'Ошибка базы данных'],
+  ['a Japanese export', readFixture('tickets-shift-jis.csv'), 'データベース接続エラー'],
+  ['a Polish export', toBytes(`${header}B\xb3\xb9d po\xb3\xb9czenia z baz\xb9`), 'Błąd połączenia z bazą'],
+  ['a declared charset', toBytes('<meta charset="iso-8859-2"><p>\xa3\xb1ka'), 'Łąka'],
+  ['UTF-8 with a stray byte', Buffer.concat([Buffer.from('Сбой\n'), toBytes('\xff\n')]), 'Сбой\n\ufffd\n'],
+  ['a log with a few binary bytes', toBytes(`${'connection refused\n'.repeat(500)}\xff\xfe\xfd\n`), 'refused\n\ufffd'],
+])('reads %s', ([, bytes, text]) => {
+  expect(decodeText(bytes)).toContain(text);
+});
+
+test.for(['Café', 'Hélène', 'José Muñoz', 'Città è giù', 'Größe', '25 °C'])('reads %s from a Western Excel', (text) => {
+  expect(decodeText(toBytes(header + text))).toBe(header + text);
+});
+
+test.for<[string, Uint8Array, string?]>([
+  ['one Russian word, which is too little to go by', toBytes(`${header}\xd1\xe1\xee\xe9`)],
+  ['binary data', Buffer.alloc(100)],
+  ['an unknown charset', toBytes('text'), 'x-unknown'],
+])('refuses %s, and says how to save the file', ([, bytes, charset]) => {
+  expect(() => decodeText(bytes, charset)).toThrow('Save it as UTF-8');
+});
