@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { systemClock } from '../src/adapters/shared/system-clock.ts';
 import type { AuditEntry } from '../src/contracts/incidents/audit-log.ts';
-import { earlierFormats } from '../src/contracts/store/data-format.ts';
 import { chainEntry } from '../src/core/platform/store/audit-chain.ts';
 import { migrateDirectory } from '../src/runtime/local/migration.ts';
+import { earlierFormats } from '../src/shared/store/data-format.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { withTempDir } from './support/process.ts';
 

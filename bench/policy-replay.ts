@@ -16,7 +16,7 @@ import { createItem, parseItem, schemas } from '../src/core/platform/store/schem
 import { createSettingsReader } from '../src/core/platform/store/settings.ts';
 import { evaluatePolicy } from '../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../src/core/policy/facts.ts';
-import { runReplay } from '../src/views/api/policy-replay.ts';
+import { runReplay } from '../src/views/policy/replay.ts';
 import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 

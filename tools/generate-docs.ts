@@ -1,5 +1,6 @@
-import { type StatusLabel, transitions } from '../src/contracts/incidents/lifecycle.ts';
+import { transitions } from '../src/contracts/incidents/lifecycle.ts';
 import { listCausesFixedBy } from '../src/core/diagnosis/causes/derive.ts';
+import type { StatusLabel } from '../src/views/incidents/lifecycle.ts';
 import { attemptLabels, incidentLabels, planLabels, stepLabels } from '../src/views/incidents/lifecycle.ts';
 // Usage: node tools/generate-docs.ts [--check]
 // Generates part of docs/reference/, and the Helm chart's RBAC rules, from the source code.
@@ -18,7 +19,6 @@ import { routes, routeWiring } from '../src/contracts/api/routes/registry.ts';
 import { errorCodes } from '../src/contracts/common/errors.ts';
 import { SettingName } from '../src/contracts/config/settings.ts';
 import { stepWiring } from '../src/contracts/deployment/wiring.ts';
-import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
 import { workloadKinds } from '../src/core/evidence/cluster/workloads/kinds.ts';
@@ -27,6 +27,7 @@ import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts'
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
 import { metricCatalog, metricPrefix } from '../src/shared/deployment/metrics.ts';
 import { settingDescriptions } from '../src/views/config/settings.ts';
+import { buildOpenApiDocument } from '../src/views/openapi/document.ts';
 import { alwaysNeedsApproval } from '../src/views/remediation/approval-reasons.ts';
 import { renderChartRules } from './chart-rules.ts';
 import { renderDatabaseReference } from './database-reference.ts';

@@ -1,7 +1,7 @@
 import type { TopNavigationProps } from '@cloudscape-design/components/top-navigation';
 import { useMutation } from '@tanstack/react-query';
 import type { DemoScenario } from '../../src/contracts/api/demo.ts';
-import { demoDescriptions } from '../../src/views/api/demo.ts';
+import { demoDescriptions } from '../../src/views/demo/descriptions.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from './notifications.tsx';
 

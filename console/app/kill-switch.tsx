@@ -5,7 +5,7 @@ import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { pendingSwitchNotes } from '../../src/views/api/settings.ts';
+import { pendingSwitchNotes } from '../../src/views/config/switches.ts';
 import { api } from '../api/client.ts';
 import { queryKeys, useKillSwitch } from '../api/queries.ts';
 import { Time } from '../components/time.tsx';

@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
-import { toChangeReport } from '../../src/views/api/changes.ts';
+import { toChangeReport } from '../../src/views/changes/list.ts';
 import { api } from '../api/client.ts';
 import { clusterQuery } from '../api/tenancy.ts';
 import { refreshIntervalMs } from '../app/event-stream-provider.tsx';

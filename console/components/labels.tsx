@@ -4,8 +4,8 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
-import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { SafetyLevel } from '../../src/contracts/remediation/safety.ts';
+import type { StatusLabel } from '../../src/views/incidents/lifecycle.ts';
 import { opinionLabel } from '../../src/views/llm/opinion.ts';
 import { safetyLevelLabels } from '../../src/views/remediation/safety.ts';
 

@@ -1,6 +1,6 @@
 import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { maxFixNoteLength } from '../../src/contracts/incidents/fix-report.ts';
+import { maxFixNoteLength } from '../../src/contracts/api/lifecycle.ts';
 import { fixReportLabel } from '../../src/views/incidents/fix-report.ts';
 import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';

@@ -3,7 +3,7 @@ import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import type { ManifestStatus } from '../../src/contracts/api/services.ts';
-import { formatSchedule } from '../../src/views/api/services.ts';
+import { formatSchedule } from '../../src/views/probes/runs.ts';
 import { useManifests, useRuns } from '../api/services.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';

@@ -1,9 +1,10 @@
 import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
-import { isTimeZone, type WrittenTime } from '../../src/contracts/common/time-zone.ts';
+import { isTimeZone } from '../../src/contracts/common/time-zone.ts';
 import type { LlmCharge } from '../../src/contracts/llm/call.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import { sanitizeLine } from '../../src/text/text.ts';
 import { formatDuration } from '../../src/views/common/time.ts';
+import type { WrittenTime } from '../../src/views/common/time-zone.ts';
 import { formatWrittenTime } from '../../src/views/common/time-zone.ts';
 
 /** Formats a resource, for example `Deployment shop/cart, container app`. */

@@ -1,6 +1,6 @@
 import { jsonLanguage } from '@codemirror/lang-json';
-import { formatSettingIssues } from '../../src/contracts/config/removed-fields.ts';
 import { type SettingName, settingSchemas } from '../../src/contracts/config/settings.ts';
+import { formatSettingIssues } from '../../src/views/config/removed-fields.ts';
 
 /**
  * Validates an edited document with the server's schema.

@@ -1,10 +1,10 @@
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
-import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { isAsking } from '../../src/views/decision/steps.ts';
+import type { StatusLabel } from '../../src/views/incidents/lifecycle.ts';
 import { attemptLabels, findVerdictLabel } from '../../src/views/incidents/lifecycle.ts';
 import { toDisplayLine } from './text.ts';
 

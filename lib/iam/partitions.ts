@@ -1,7 +1,7 @@
 import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
-import { dataFormatKey } from '../../src/contracts/store/data-format.ts';
 import type { Key } from '../../src/core/platform/ports/storage.ts';
 import { keys } from '../../src/core/platform/store/keys.ts';
+import { dataFormatKey } from '../../src/shared/store/data-format.ts';
 
 /** The kinds of table partition that IAM policies tell apart, each with a builder for one of its keys. */
 const partitions = {

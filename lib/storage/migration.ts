@@ -1,7 +1,7 @@
 import { CfnResource, CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Construct } from 'constructs';
-import { dataFormat } from '../../src/contracts/store/data-format.ts';
+import { dataFormat } from '../../src/shared/store/data-format.ts';
 
 /**
  * Migrates the table whenever the data format changes. It waits for every other resource of its scope, so that no function

@@ -12,7 +12,7 @@ import { DiagnosisRequest } from '../contracts/diagnosis/report.ts';
 import type { Incident } from '../contracts/incidents/incident.ts';
 import { SearchRequest } from '../contracts/knowledge/search.ts';
 import { ProjectId } from '../contracts/tenancy/project.ts';
-import { toChangeReport } from '../views/api/changes.ts';
+import { toChangeReport } from '../views/changes/list.ts';
 import { getStatusName } from '../views/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../views/incidents/overview.ts';
 import { summarizeSafety } from '../views/remediation/safety.ts';

@@ -62,6 +62,7 @@ test('the launcher installs and builds only what is missing or outdated, and sug
     ['a deleted source', () => remove('src/a.ts'), ['bundle']],
     ['a new console source', () => write('console/a.tsx', ''), ['console']],
     ['a new contract', () => write('src/contracts/a.ts', ''), ['bundle', 'console']],
+    ['a new view', () => write('src/views/a.ts', ''), ['bundle', 'console']],
     ['a deleted bundle', () => remove('dist/mendgate.js'), ['bundle']],
   ];
   for (const [name, change, calls] of steps) {

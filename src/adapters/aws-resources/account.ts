@@ -7,11 +7,12 @@ import {
   referencedKinds,
 } from '../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../contracts/aws/resource-types/registry.ts';
-import { type AwsKind, type AwsRef, awsKinds, formatAwsRef } from '../../contracts/aws/resources.ts';
+import { type AwsKind, type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
 import { formatIssues, MendgateError, rethrowPostponed } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
 import type { AwsAccount, ReadPacing } from '../../core/platform/ports/aws.ts';
 import type { QuotaLimiter } from '../../core/platform/ports/quotas.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { listAlarmContributors, listCompositeAlarms, readAlarmStatus } from './alarm-status.ts';
 import { listServiceWorkloads } from './ecs.ts';
 import { listFunctionWorkloads } from './lambda.ts';

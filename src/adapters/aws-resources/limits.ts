@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { type AwsMetric, referencedKinds } from '../../contracts/aws/evidence.ts';
 import { httpApi } from '../../contracts/aws/resource-types/api-gateway.ts';
-import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { AwsAccount } from '../../core/platform/ports/aws.ts';
 import { getOwnAlarmMarker } from '../../shared/deployment/own-alarms.ts';
 import { compileTrustedPattern } from '../../text/text.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 
 /** What is not read, whatever the credentials allow. */
 export interface ReadLimits {

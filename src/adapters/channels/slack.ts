@@ -12,9 +12,8 @@ import {
 import type { ChannelMessage } from '../../contracts/channels/delivery.ts';
 import type { SlackRecipient, SlackReply } from '../../contracts/channels/slack.ts';
 import { type Instant, secondsBetween, toMillis } from '../../contracts/common/time.ts';
-import { splitTimes, type WrittenTime } from '../../contracts/common/time-zone.ts';
 import { truncateText } from '../../text/text.ts';
-import { formatWrittenTime } from '../../views/common/time-zone.ts';
+import { formatWrittenTime, splitTimes, type WrittenTime } from '../../views/common/time-zone.ts';
 import { createCallBudget } from '../shared/call-budget.ts';
 import { fetchWithSizeLimit } from '../shared/http.ts';
 import {

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { defaultPromptTag, insertDefaultPrompt } from '../../contracts/config/llm.ts';
-import { describeRemovedField, formatSettingIssues } from '../../contracts/config/removed-fields.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
+import { describeRemovedField, formatSettingIssues } from '../../views/config/removed-fields.ts';
 import { readLimitedFile } from '../shared/limited-file.ts';
 
 /**

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync }
 import { basename, dirname, join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tryParseJson } from '../../contracts/common/json.ts';
-import { assertSupportedFormat, dataFormat } from '../../contracts/store/data-format.ts';
+import { assertSupportedFormat, dataFormat } from '../../shared/store/data-format.ts';
 import { tempSuffix, writePrivateFile } from './private-file.ts';
 
 /** Returns the paths of the files in a data directory. */

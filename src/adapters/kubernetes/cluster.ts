@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { getKindGroup, isKnownKind, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import { getKindGroup, isKnownKind, nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import {
   formatApiVersion,
   formatObjectRef,
@@ -12,7 +12,6 @@ import {
   rbacGroup,
 } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
-import { nameKindOf } from '../../views/kubernetes/any-kind.ts';
 import { listReadableResources } from './access-review.ts';
 import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';

@@ -3,7 +3,7 @@ import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import { fromApiObject, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import {
   formatObjectRef,
   Kind,
@@ -19,7 +19,6 @@ import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.t
 import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
 import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { citeFile, citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
-import { fromApiObject } from '../../views/kubernetes/any-kind.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
 import { hasObjects } from './documents.ts';

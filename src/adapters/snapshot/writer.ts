@@ -8,7 +8,7 @@ import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/clust
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
-import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
+import { nameKindOf, toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import {
   formatObjectRef,
   getApiVersion,
@@ -23,7 +23,6 @@ import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster
 import type { EvidenceRedactor } from '../../core/platform/ports/evidence-sources.ts';
 import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.ts';
 import { citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
-import { nameKindOf } from '../../views/kubernetes/any-kind.ts';
 import { getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';
 import { signalFiles } from './signals.ts';

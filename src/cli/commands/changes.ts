@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, PlatformTime } from '../../contracts/common/time.ts';
-import { toChangeReport } from '../../views/api/changes.ts';
+import { toChangeReport } from '../../views/changes/list.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatChanges } from '../output/changes.ts';

@@ -1,5 +1,5 @@
 import { DemoScenario } from '../../contracts/api/demo.ts';
-import { demoDescriptions } from '../../views/api/demo.ts';
+import { demoDescriptions } from '../../views/demo/descriptions.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine } from '../output/terminal.ts';
 

@@ -1,5 +1,5 @@
 import { sanitizeLine } from '../../text/text.ts';
-import { pendingSwitchNotes } from '../../views/api/settings.ts';
+import { pendingSwitchNotes } from '../../views/config/switches.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorize, printLine } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';

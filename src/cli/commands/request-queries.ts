@@ -1,9 +1,8 @@
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { describeCounts } from '../../contracts/probes/request-queries.ts';
 import { ProbeSettings, setRequestQueries } from '../../contracts/probes/settings.ts';
 import { sanitizeLine } from '../../text/text.ts';
-import { describeMatch, listMatchedLabels } from '../../views/probes/request-queries.ts';
+import { describeCounts, describeMatch, listMatchedLabels } from '../../views/probes/request-queries.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorize, printLine } from '../output/terminal.ts';
 

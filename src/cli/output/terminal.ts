@@ -3,8 +3,8 @@ import { SingleBar } from 'cli-progress';
 import Table from 'cli-table3';
 import wrapAnsi from 'wrap-ansi';
 import type { Json } from '../../contracts/common/json.ts';
-import type { StatusLabel } from '../../contracts/incidents/lifecycle.ts';
 import { controlCharacters } from '../../text/text.ts';
+import type { StatusLabel } from '../../views/incidents/lifecycle.ts';
 
 type Style = Parameters<typeof styleText>[0];
 

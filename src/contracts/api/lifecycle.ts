@@ -4,12 +4,14 @@ import { AlertMatcher, Exceptions, Silence, SuppressedAlert } from '../alerts/su
 import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
-import { maxFixNoteLength } from '../incidents/fix-report.ts';
 import { Incident, TriageCorrection } from '../incidents/incident.ts';
 import { StatusName } from '../incidents/lifecycle.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
+
+/** The longest note that says what a user did. */
+export const maxFixNoteLength = 500;
 
 const Id = z.string().regex(/^[!-~]{1,256}$/, 'must be an ID');
 const Note = z.string().trim().min(1).max(4000);

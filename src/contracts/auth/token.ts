@@ -50,9 +50,6 @@ export function toCallerCredential(token: Omit<Token, 'sha256'> & { id: string }
   return { method: methods[origin], id, name, scopes, issuedBy, expiresAt };
 }
 
-/** Returns the code that a user copies from the terminal to confirm the CLI login with this token ID. */
-export const formatLoginCode = (id: string): string => `${id.slice(20, 24)}-${id.slice(40, 44)}`.toUpperCase();
-
 /** A single-use credential, stored by its hash and deleted on use. */
 export const Ticket = z.strictObject({
   sha256: z.string(),

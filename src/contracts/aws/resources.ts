@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatKind, type Resource } from '../common/resource.ts';
+import type { Resource } from '../common/resource.ts';
 import { findResourceType } from './resource-types/registry.ts';
 import { awsKinds } from './state.ts';
 
@@ -26,13 +26,6 @@ export const withIamRegions = (regions: readonly string[]): string[] => [
 /** A resource within one account and Region. It is named like a `Resource`. */
 export const AwsRef = z.object({ kind: AwsKind, namespace: z.string().optional(), name: z.string() });
 export type AwsRef = z.infer<typeof AwsRef>;
-
-/** Formats a resource as the source of evidence, such as `ECS Service prod/web`. */
-export function formatAwsRef({ kind, namespace, name }: Pick<Resource, 'kind' | 'namespace' | 'name'>): string {
-  const type = formatKind(kind);
-  // A target group's name is unique without its load balancer.
-  return namespace === undefined || kind === awsKinds.targetGroup ? `${type} ${name}` : `${type} ${namespace}/${name}`;
-}
 
 /** The kind of an alarm that is its own subject, because its metrics do not name one resource. They are followed later. */
 export const alarmKind = 'AWS::CloudWatch::Alarm';

@@ -72,12 +72,6 @@ export const Change = z.looseObject({
 export type Change = z.infer<typeof Change>;
 nameSchema({ Change }, "A change to a resource's desired state.");
 
-/** Formats a path for users, such as `spec.template.spec.containers[app].image`. */
-export const formatFieldPath = (path: FieldPath): string =>
-  path
-    .map((part, index) => (typeof part === 'string' ? `${index === 0 ? '' : '.'}${part}` : `[${part.value}]`))
-    .join('');
-
 /** Returns the field manager with which Mendgate runs a proposal and its rollback. */
 export const formatOwnManager = (proposal: string): string => `mendgate-${proposal}`;
 

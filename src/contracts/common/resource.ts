@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { getShortKind, isKnownKind } from '../kubernetes/any-kind.ts';
 
 /**
  * What an alert, incident, finding or plan is about.
@@ -50,13 +49,3 @@ const workloadKinds = new Set([
 /** Whether the resource is a workload, or a name that monitoring systems use for one. */
 export const isApplicationResource = ({ kind }: Pick<Resource, 'kind'>): boolean =>
   workloadKinds.has(kind) || kind === 'Service' || kind === 'Application';
-
-/**
- * Writes a kind for users. A CloudFormation type becomes words, such as `SQS Queue`. A Kubernetes kind loses its API
- * group, unless it could then be taken for a built-in kind.
- */
-export function formatKind(kind: string): string {
-  const short = getShortKind(kind);
-  if (isKubernetesResource({ kind }) && !isKnownKind(short)) return short;
-  return kind.replace(/^AWS::/, '').replaceAll('::', ' ');
-}

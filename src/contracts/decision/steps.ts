@@ -1,4 +1,4 @@
-// The one description of a plan's steps, whoever runs them. It decides when a command is shown.
+// A plan's steps as the API shows them, whoever runs them.
 
 import * as z from 'zod';
 import { CommandStep, UserSteps } from '../remediation/step.ts';

@@ -1,6 +1,4 @@
-// The statuses that an incident and its plans pass through, and the one name that users see for each. The section on
-// statuses in docs/reference/incidents.md is generated from this file.
-
+// The statuses that an incident passes through.
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 
@@ -49,13 +47,6 @@ export const isSettled = (status: IncidentStatus): boolean => statusViews[status
 
 /** Whether an incident with this status needs no more work. An escalated incident still does. */
 export const hasEnded = (status: IncidentStatus): boolean => statusViews[status].step === 'completed';
-
-/** How a status is shown. The tone selects its color and icon. */
-export interface StatusLabel {
-  name: string;
-  tone: 'in-progress' | 'pending' | 'success' | 'info' | 'warning' | 'error' | 'stopped';
-  meaning: string;
-}
 
 /** The statuses of an incident that users see and filter by. */
 export const StatusName = z.enum([

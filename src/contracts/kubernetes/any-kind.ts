@@ -1,6 +1,6 @@
 // Converts between the one name that Mendgate has for each kind, and the kind and group that the API server has.
 
-import { type AnyKind, Kind, kinds, parseGroup } from './core.ts';
+import { type AnyKind, formatGroup, Kind, type KubeObject, kinds, parseGroup } from './core.ts';
 
 /** Whether a kind is in the table of {@link kinds}, so that Mendgate knows its schema. */
 export const isKnownKind = (kind: string): kind is Kind => Object.hasOwn(kinds, kind);
@@ -36,3 +36,14 @@ export const toApiObject = <T extends { kind?: unknown }>(object: T): T => ({
   ...object,
   kind: getShortKind(String(object.kind)),
 });
+
+/** Returns the name of a kind in an API group, such as `Deployment` or `Certificate.cert-manager.io`. */
+export const nameKind = ({ kind, group }: { kind: string; group: string }): AnyKind =>
+  isKnownKind(kind) && kinds[kind].group === group ? kind : `${kind}.${formatGroup(group)}`;
+
+/** Returns the name of the kind of a manifest or an owner reference. */
+export const nameKindOf = ({ apiVersion, kind }: { apiVersion: string; kind: string }): AnyKind =>
+  nameKind({ kind: getShortKind(kind), group: getApiGroup(apiVersion) });
+
+/** Returns an object of the API server with the name of its kind. */
+export const fromApiObject = (object: KubeObject): KubeObject => ({ ...object, kind: nameKindOf(object) });

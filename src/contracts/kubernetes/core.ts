@@ -337,3 +337,6 @@ export const getApiVersion = (kind: Kind): string => formatApiVersion(kinds[kind
 /** Joins an API group and a version. That of the core group stands alone. */
 export const formatApiVersion = ({ group, version }: { group: string; version: string }): string =>
   group === '' ? version : `${group}/${version}`;
+
+/** The label that names the Service of an EndpointSlice. */
+export const serviceNameLabel = 'kubernetes.io/service-name';

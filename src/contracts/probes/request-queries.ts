@@ -1,6 +1,5 @@
 // A team's own queries for the requests to a workload, and the preview of what they match.
 import * as z from 'zod';
-import { formatCount } from '../../text/text.ts';
 import { nameSchema } from '../common/schema-names.ts';
 
 const Query = z.string().min(1).max(2000);
@@ -52,15 +51,3 @@ export const RequestPreview = z.strictObject({
 });
 export type RequestPreview = z.infer<typeof RequestPreview>;
 nameSchema({ RequestPreview }, 'The requests that verification would count for a workload.');
-
-/** Formats the counts of a preview as two sentences. */
-export function describeCounts({ now, lastHour }: CounterPreview): string[] {
-  const describe = ({ total, failed }: z.infer<typeof Count>) => {
-    const share = total > 0 ? ` (${Number(((100 * failed) / total).toPrecision(3))} %)` : '';
-    return `${Math.round(failed)} of ${formatCount(Math.round(total), 'request')} failed${share}`;
-  };
-  return [
-    now ? `Now: ${describe(now)} in ${now.seconds} seconds.` : 'Now: no samples.',
-    `Last hour: ${describe(lastHour)}.`,
-  ];
-}

@@ -1,4 +1,4 @@
-// The record of a change that should not stay as it is, and the sentences that describe one.
+// The record of a change that should not stay as it is.
 import * as z from 'zod';
 import { FieldDiff } from '../changes/change.ts';
 import { Resource } from '../common/resource.ts';

@@ -1,7 +1,6 @@
 import type { FieldDiff } from '../../contracts/changes/change.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, isRecord } from '../../contracts/common/json.ts';
-import { formatKind } from '../../contracts/common/resource.ts';
 import { AnyKind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type {
   CreateStep,
@@ -14,6 +13,7 @@ import type {
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { ownsClaims } from '../../shared/kubernetes/dependents.ts';
 import { findApplier } from '../../shared/kubernetes/field-managers.ts';
+import { formatKind } from '../../views/common/resource.ts';
 import { diffObjects } from '../evidence/changes/diff.ts';
 import { applyChanges, buildGuardedPatch } from './patch.ts';
 import { isOnlyRestart } from './restart.ts';

@@ -1,12 +1,11 @@
 import * as z from 'zod';
 import { isRecord, Json } from '../../contracts/common/json.ts';
-import { formatKind } from '../../contracts/common/resource.ts';
 import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { patchActionId } from '../../contracts/remediation/sequence.ts';
 import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
 import { truncateText } from '../../text/text.ts';
-import { formatResource } from '../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../views/common/resource.ts';
 import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import { hasPlaceholder, redactJson } from '../platform/common/redaction.ts';
 import type { Action, ActionContext, ActionRefusal } from './action.ts';

@@ -1,8 +1,8 @@
 // Lists what a diagnosis could not read, find or explain.
 
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import type { EvidenceGap, Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { buildUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { toTargetKey } from '../evidence/format.ts';

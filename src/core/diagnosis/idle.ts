@@ -2,10 +2,10 @@
 
 import { findResourceType } from '../../contracts/aws/resource-types/registry.ts';
 import type { SignalRole } from '../../contracts/aws/resource-types/resource-type.ts';
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../contracts/common/time.ts';
 import type { IdleResource } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
 import { findDataEnd } from '../evidence/aws/metrics.ts';
 import { type AwsView, findAwsView } from '../evidence/aws/view.ts';

@@ -1,10 +1,10 @@
 // Evidence that is missing, cut or late, and what that means for a finding.
 
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import { type Instant, secondsBetween, toInstant } from '../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
 import { isFailedRead } from '../../views/diagnosis/gaps.ts';
 import { toEvidenceGap } from '../../views/diagnosis/provenance.ts';

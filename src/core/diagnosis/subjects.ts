@@ -1,10 +1,11 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
-import { formatAwsRef, leadsToCluster } from '../../contracts/aws/resources.ts';
+import { leadsToCluster } from '../../contracts/aws/resources.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { refersTo } from '../../views/diagnosis/provenance.ts';
 import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts';
 import { inferWorkloadName } from '../alerts/workload-names.ts';

@@ -1,10 +1,10 @@
 // Checks with fresh evidence that the problem of a plan is still there.
 
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { getOrigin, type Precondition } from '../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { findAction } from '../actions/registry.ts';
 import { hasOutage } from '../alerts/incoming.ts';
 import { findQueryObjection } from '../diagnosis/alert-query/lapse.ts';

@@ -1,5 +1,4 @@
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
-import { formatFieldPath } from '../../contracts/changes/change.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Amount } from '../../contracts/learning/episode.ts';
@@ -10,6 +9,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
 import { listOwnSteps, unwrapGitStep } from '../../contracts/remediation/step.ts';
 import { parseQuantity } from '../../shared/kubernetes/quantity.ts';
+import { formatFieldPath } from '../../views/changes/change.ts';
 
 /** Fields whose numbers say how much. A port or a user ID is a number too, but a higher one is not a stronger fix. */
 const amountField =

@@ -1,7 +1,7 @@
 // Converts records of an earlier data format. Each store has its own way to apply the results without risking the data.
 
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { dataFormat, type EarlierFormat, earlierFormats } from '../../contracts/store/data-format.ts';
+import { dataFormat, type EarlierFormat, earlierFormats } from '../../shared/store/data-format.ts';
 import type { Item, Key, Store, Write } from '../platform/ports/storage.ts';
 import { findSchema } from '../platform/store/damage.ts';
 import { parseItem, toItem } from '../platform/store/schemas.ts';

@@ -2,12 +2,13 @@
 
 import type { AwsEvidence, AwsReference, AwsResourceEvidence, StackUpdate } from '../../contracts/aws/evidence.ts';
 import { awsResourceTypes, findSetting } from '../../contracts/aws/resource-types/registry.ts';
-import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../contracts/aws/resources.ts';
 import type { FieldDiff } from '../../contracts/changes/change.ts';
 import type { ReversedChange } from '../../contracts/changes/revert.ts';
 import { MendgateError, rethrowPostponed } from '../../contracts/common/errors.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { formatReference, listReferences } from '../actions/aws/references.ts';
 import {
   findReferenceType,

@@ -1,6 +1,6 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
-import { AwsRef, awsKinds, formatAwsRef } from '../../contracts/aws/resources.ts';
+import { AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
 import { FieldDiff } from '../../contracts/changes/change.ts';
 import { listOtherParts } from '../../contracts/changes/revert.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
@@ -8,6 +8,7 @@ import { addSeconds, type Instant, parseInstant } from '../../contracts/common/t
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
 import { listStepValues } from '../actions/aws/references.ts';
 import { listCallParts } from '../actions/registry.ts';
 import { listOlderCode, migrationTerms } from '../actions/safety/migrations.ts';

@@ -1,6 +1,5 @@
-import { type KubeObject, LabelSelector, type Pod } from '../../contracts/kubernetes/core.ts';
+import { type KubeObject, LabelSelector, type Pod, serviceNameLabel } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius } from '../../contracts/remediation/plan.ts';
-import { serviceNameLabel } from '../../views/kubernetes/core.ts';
 import type { Write } from '../actions/action.ts';
 import { listKnown } from '../actions/edit.ts';
 import { splitEviction } from '../actions/objects/define.ts';

@@ -3,14 +3,14 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
 import { listChangedValues } from '../../contracts/aws/changes.ts';
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
-import { formatFieldPath } from '../../contracts/changes/change.ts';
 import { isRecord, mapChildren } from '../../contracts/common/json.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { AwsStep, DeleteStep, DockerStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { formatCount } from '../../text/text.ts';
+import { formatAwsRef } from '../../views/aws/resources.ts';
+import { formatFieldPath } from '../../views/changes/change.ts';
 import { formatMebibytes } from '../../views/probes/report.ts';
 import { isTest, isTested, readExcerpt } from '../actions/patch-excerpt.ts';
 import { escapeHiddenInLines } from '../actions/safety/effects/quoting.ts';

@@ -1,7 +1,6 @@
 import { stringify } from 'yaml';
 import type { Json } from '../../contracts/common/json.ts';
 import { hasPlaceholder } from '../../contracts/common/placeholders.ts';
-import { formatKind } from '../../contracts/common/resource.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import { toApiObject } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -14,6 +13,7 @@ import {
   targetsCluster,
 } from '../../contracts/remediation/step.ts';
 import { capitalize } from '../../text/text.ts';
+import { formatKind } from '../../views/common/resource.ts';
 import type { Write } from '../actions/action.ts';
 import { buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { applyChanges } from '../actions/patch.ts';

@@ -2,8 +2,8 @@
 
 import pMap from 'p-map';
 import { matchesGrantName } from '../../contracts/deployment/clusters.ts';
+import { nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { nameKind } from '../../views/kubernetes/any-kind.ts';
 import { dependentKinds } from '../actions/objects/deletion.ts';
 import type { OwnedObjects } from '../evidence/types.ts';
 import type { Cluster, ResourceType } from '../platform/ports/cluster.ts';

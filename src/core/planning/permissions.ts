@@ -1,11 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { formatGrantName } from '../../contracts/deployment/clusters.ts';
-import { isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind, nameKind } from '../../contracts/kubernetes/any-kind.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { type PlanStep, targetsCluster } from '../../contracts/remediation/step.ts';
-import { nameKind } from '../../views/kubernetes/any-kind.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, listCallParts } from '../actions/registry.ts';
 import type { ResourceType } from '../platform/ports/cluster.ts';

@@ -1,5 +1,6 @@
 import type * as z from 'zod';
 import {
+  isOpenToProjectMembers,
   type Route,
   type RouteGroup,
   type RouteId,
@@ -16,7 +17,6 @@ import { type ErrorCode, formatIssues, MendgateError, toMendgateError } from '..
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
-import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
 import type { WebhookQuota } from '../alerts/quota.ts';
 import { assertTenantWide } from '../platform/access/tenancy/projects.ts';
 import { bindBulkheads, scopeRequestPorts } from '../platform/access/tenancy/scoped-ports.ts';

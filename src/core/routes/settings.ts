@@ -3,9 +3,9 @@ import { Setting } from '../../contracts/api/settings.ts';
 import { tokenSettings } from '../../contracts/auth/scopes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
-import { formatSettingIssues } from '../../contracts/config/removed-fields.ts';
 import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { formatSettingIssues } from '../../views/config/removed-fields.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import { assertKnownNames } from '../approvals/policy-review/unknown-names.ts';
 import {

@@ -2,7 +2,7 @@ import { routes } from '../../contracts/api/routes/registry.ts';
 import type { OpenApi } from '../../contracts/api/system.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { buildOpenApiDocument } from '../../contracts/openapi/document.ts';
+import { buildOpenApiDocument } from '../../views/openapi/document.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';

@@ -22,12 +22,12 @@ import { createSqliteStore, scanItems } from '../../adapters/store/sqlite/store.
 import type { Execution } from '../../asl/index.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { dataFormat } from '../../contracts/store/data-format.ts';
 import { listStoppedExecutions } from '../../core/incidents/restart.ts';
 import { buildReplacements, listMigratedTypes } from '../../core/migrations/migrate.ts';
 import type { Clock } from '../../core/platform/ports/time.ts';
 import { parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { signAuditHead } from '../../core/steps/sign-audit-head.ts';
+import { dataFormat } from '../../shared/store/data-format.ts';
 
 interface MigrationOptions {
   clock: Clock;

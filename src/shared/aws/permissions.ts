@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { AwsActionId, getAwsAction } from '../../contracts/aws/changes.ts';
-import { listContainerLogGroups } from '../../contracts/aws/container-logs.ts';
 import { allow, type IamStatement } from '../../contracts/aws/resource-types/action.ts';
 import { awsResourceTypes } from '../../contracts/aws/resource-types/registry.ts';
+import { listContainerLogGroups } from './container-logs.ts';
 
 /** The log groups that the reader may search unless the operator names others. */
 export const defaultLogGroups = ['/aws/lambda/*', '/aws/rds/*', '/aws/ecs/*', '/ecs/*', ...listContainerLogGroups('*')];

@@ -15,3 +15,6 @@ export function describeCredential({ method, name, issuedBy = [] }: CallerCreden
   const label = name === undefined ? methodLabels[method] : `${methodLabels[method]} "${name}"`;
   return issuedBy.length === 0 ? label : `${label} issued by ${issuedBy.join(', ')}`;
 }
+
+/** Returns the code that a user copies from the terminal to confirm the CLI login with this token ID. */
+export const formatLoginCode = (id: string): string => `${id.slice(20, 24)}-${id.slice(40, 44)}`.toUpperCase();

@@ -1,4 +1,4 @@
-import { FieldDiff, FieldPath, formatFieldPath } from '../../contracts/changes/change.ts';
+import { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
 import { Json } from '../../contracts/common/json.ts';
 
 const maxValueLength = 120;
@@ -57,3 +57,9 @@ export function summarizeDiff(diff: readonly FieldDiff[]): string {
   const [first = ''] = diff.slice(0, 1).map(describeFieldDiff);
   return diff.length <= 1 ? first : `${first}, and ${diff.length - 1} more`;
 }
+
+/** Formats a path for users, such as `spec.template.spec.containers[app].image`. */
+export const formatFieldPath = (path: FieldPath): string =>
+  path
+    .map((part, index) => (typeof part === 'string' ? `${index === 0 ? '' : '.'}${part}` : `[${part.value}]`))
+    .join('');

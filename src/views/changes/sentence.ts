@@ -2,10 +2,9 @@
 
 import { type Change, type FieldDiff, isOwnManager } from '../../contracts/changes/change.ts';
 import { type ChangeReport, type ChangeView, isMetadata, type ShownField } from '../../contracts/changes/report.ts';
-import { formatKind } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { capitalize, formatCount, normalizeLine } from '../../text/text.ts';
-import { nameResource } from '../common/resource.ts';
+import { formatKind, nameResource } from '../common/resource.ts';
 import { isOpaqueId } from './field-label.ts';
 import { findExcerptStart, listChangeFacts, toChangeView } from './report.ts';
 

@@ -1,4 +1,5 @@
-import { formatKind, isAwsResource, Resource } from '../../contracts/common/resource.ts';
+import { isAwsResource, isKubernetesResource, Resource } from '../../contracts/common/resource.ts';
+import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 
 /** Formats a resource as `Deployment shop/cart`. */
 export const formatResource = ({ kind, namespace, name }: Resource): string =>
@@ -13,3 +14,13 @@ export const formatAwsLocation = (resource: Resource | undefined): string | unde
   resource && isAwsResource(resource)
     ? ['AWS', resource.account, resource.region].filter(Boolean).join(' ')
     : undefined;
+
+/**
+ * Writes a kind for users. A CloudFormation type becomes words, such as `SQS Queue`. A Kubernetes kind loses its API
+ * group, unless it could then be taken for a built-in kind.
+ */
+export function formatKind(kind: string): string {
+  const short = getShortKind(kind);
+  if (isKubernetesResource({ kind }) && !isKnownKind(short)) return short;
+  return kind.replace(/^AWS::/, '').replaceAll('::', ' ');
+}

@@ -1,13 +1,13 @@
 // Says whether a fix will survive the next deployment, and what keeps it.
 
-import { formatFieldPath } from '../../contracts/changes/change.ts';
-import { formatKind } from '../../contracts/common/resource.ts';
 import type { Deployer, Overwrite, UndeclaredStep } from '../../contracts/remediation/deployer.ts';
 import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
 import { isUserStep } from '../../contracts/remediation/step.ts';
 import { capitalize, toSentence } from '../../text/text.ts';
+import { formatFieldPath } from '../changes/change.ts';
 import { renderHelmChange } from '../commands/helm.ts';
 import { getCommandLocation } from '../commands/location.ts';
+import { formatKind } from '../common/resource.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { nameDeployer } from '../remediation/deployer.ts';
 import { type Change, type Entry, type PlanContext, toEntries } from './section.ts';

@@ -1,3 +1,4 @@
+// The one description of a plan's steps, whoever runs them. It decides when a command is shown.
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { nameSchema } from '../../contracts/common/schema-names.ts';
 import type { ConnectionInfo } from '../../contracts/connectors/request.ts';

@@ -1,3 +1,4 @@
+// "I fixed it another way": a user's claim to have fixed an incident without any of its plans.
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';

@@ -1,4 +1,6 @@
-import { type StatusFields, type StatusLabel, StatusName, statusViews } from '../../contracts/incidents/lifecycle.ts';
+// The one name that users see for each status of an incident and its plans. The section on statuses in
+// docs/reference/incidents.md is generated from this file.
+import { type StatusFields, StatusName, statusViews } from '../../contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import {
   type ApprovalStatus,
@@ -132,3 +134,10 @@ export const stepLabels = {
   failed: label('failed', 'error', 'The step failed, and may have changed something'),
   unknown: label('result unknown', 'warning', 'The step may or may not have taken effect'),
 } satisfies Record<OperationRecord['outcome'] | 'not_started', StatusLabel>;
+
+/** How a status is shown. The tone selects its color and icon. */
+export interface StatusLabel {
+  name: string;
+  tone: 'in-progress' | 'pending' | 'success' | 'info' | 'warning' | 'error' | 'stopped';
+  meaning: string;
+}

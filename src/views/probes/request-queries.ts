@@ -1,4 +1,5 @@
-import { SeriesMatch } from '../../contracts/probes/request-queries.ts';
+import { CounterPreview, SeriesMatch } from '../../contracts/probes/request-queries.ts';
+import { formatCount } from '../../text/text.ts';
 
 const maxValues = 6;
 
@@ -14,4 +15,16 @@ export function listMatchedLabels({ series }: SeriesMatch): string[] {
     const values = [...new Set(labels.get(name)?.map(([, value]) => value))].sort();
     return `${name}: ${values.slice(0, maxValues).join(', ')}${values.length > maxValues ? ', …' : ''}`;
   });
+}
+
+/** Formats the counts of a preview as two sentences. */
+export function describeCounts({ now, lastHour }: CounterPreview): string[] {
+  const describe = ({ total, failed }: CounterPreview['lastHour']) => {
+    const share = total > 0 ? ` (${Number(((100 * failed) / total).toPrecision(3))} %)` : '';
+    return `${Math.round(failed)} of ${formatCount(Math.round(total), 'request')} failed${share}`;
+  };
+  return [
+    now ? `Now: ${describe(now)} in ${now.seconds} seconds.` : 'Now: no samples.',
+    `Last hour: ${describe(lastHour)}.`,
+  ];
 }

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { dataFormat, earlierFormats } from '../../../src/contracts/store/data-format.ts';
+import { dataFormat, earlierFormats } from '../../../src/shared/store/data-format.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 import { startSmtpServer } from '../../support/fakes/smtp-server.ts';
 import {

@@ -10,8 +10,8 @@ import { runPreflight } from '../../../lib/cli/preflight.ts';
 import { runApp as runCdkApp } from '../../../lib/cli/run-app.ts';
 import { DeployContext, localStackAccount, stackDescription } from '../../../lib/context.ts';
 import { createRecord, formatStandIn } from '../../../lib/option-record.ts';
-import { dataFormat } from '../../../src/contracts/store/data-format.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
+import { dataFormat } from '../../../src/shared/store/data-format.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
 
 /** Responses by a part of the request. Strings are XML. */

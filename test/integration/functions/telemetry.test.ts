@@ -3,12 +3,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { dataFormat, dataFormatKey } from '../../../src/contracts/store/data-format.ts';
 import { closeIncident } from '../../../src/core/steps/close-incident.ts';
 import { createStepHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { store } from '../../../src/runtime/aws/ports/dynamodb.ts';
 import { telemetry } from '../../../src/runtime/aws/telemetry.ts';
 import { recordStoredState } from '../../../src/runtime/telemetry/store.ts';
+import { dataFormat, dataFormatKey } from '../../../src/shared/store/data-format.ts';
 import { createRecorder, ref } from '../../support/change-recorder.ts';
 import { captureLogs } from '../../support/functions/helpers.ts';
 

@@ -1,5 +1,5 @@
 // @module-tag slow
-// A retried workflow step must produce the same result, so contracts and core get time, randomness and I/O from ports.
+// A retried workflow step must produce the same result, so the core and its lower layers get time, randomness and I/O from ports.
 import { expect, test } from 'vitest';
 import { isNode, listFiles, type Node, readText, visitNodes } from '../../support/source-files.ts';
 
@@ -40,15 +40,15 @@ function isDeterministicDate(expression: Node): boolean {
   return expression.operator === 'instanceof';
 }
 
-/** It names both the locale and the time zone, so it does not depend on the host's. */
-const timeZoneLookup = 'src/contracts/common/time-zone.ts: Intl';
+/** They name both the locale and the time zone, so they do not depend on the host's. */
+const timeZoneLookups = ['src/contracts/common/time-zone.ts: Intl', 'src/views/common/time-zone.ts: Intl'];
 
-test('contracts and core use no clock, randomness, locale or I/O', () => {
+test('the core and its lower layers use no clock, randomness, locale or I/O', () => {
   const files = listFiles('src/{text,contracts,shared,views,core}/**/*.ts');
   expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(
     files.flatMap((path) => findNondeterministicApis(path, readText(path)).map((name) => `${path}: ${name}`)),
-  ).toEqual([timeZoneLookup]);
+  ).toEqual(timeZoneLookups);
 });
 
 test.each([

@@ -53,7 +53,7 @@ export async function recordRelease(checkout: string): Promise<{ format: number;
     // These only hold disk space, and the server creates them again.
     for (const name of ['reserve', 'spare']) rmSync(join(data, name));
     const args = ['--owner=0', '--group=0', '-czf', '-', '-C', directory, 'data', 'backup.tar.gz', 'release.json'];
-    const { dataFormat } = await import(join(checkout, 'src/contracts/store/data-format.ts'));
+    const { dataFormat } = await import(join(checkout, 'src/shared/store/data-format.ts'));
     return { format: dataFormat, archive: execFileSync('tar', args, { maxBuffer: 2 ** 26 }) };
   } finally {
     await smtp.close();

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
-import { dataFormat, earlierFormats } from '../../../src/contracts/store/data-format.ts';
+import { dataFormat, earlierFormats } from '../../../src/shared/store/data-format.ts';
 import { createTempDir } from '../process/run-cli.ts';
 import type { Release } from './record.ts';
 

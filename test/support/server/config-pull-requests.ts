@@ -5,6 +5,7 @@ import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
+import { nameKindOf } from '../../../src/contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
@@ -22,7 +23,6 @@ import { attachPullRequests } from '../../../src/core/planning/gitops/plan-pull-
 import { adaptToManagers } from '../../../src/core/planning/managed-objects.ts';
 import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
-import { nameKindOf } from '../../../src/views/kubernetes/any-kind.ts';
 import { guardrails } from '../builders/actions.ts';
 import { type Files, startGitHost, token } from '../fakes/git-host.ts';
 import { startTestServer } from './http.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
-import { formatLoginCode } from '../../../src/contracts/auth/token.ts';
 import { hashSecret } from '../../../src/core/platform/access/auth/tokens.ts';
+import { formatLoginCode } from '../../../src/views/auth/principal.ts';
 import type { HttpTestServer, TestRequest, TestResponse } from './http.ts';
 
 export const readCookie = ({ headers }: TestResponse): string => String(headers['set-cookie']).split(';')[0] ?? '';

@@ -7,7 +7,6 @@ import { basename, dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
-import { formatFieldPath } from '../../../src/contracts/changes/change.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { FieldPath, RenderedEffect } from '../../../src/contracts/gitops/source.ts';
 import { locateSource } from '../../../src/core/planning/gitops/locate.ts';
@@ -20,6 +19,7 @@ import { listCandidates } from '../../../src/core/planning/gitops/sources/edit.t
 import { diffSource, readField, withField } from '../../../src/core/planning/source-changes.ts';
 import type { ChartRef, FileTree } from '../../../src/core/platform/ports/git.ts';
 import { hashJson } from '../../../src/core/platform/store/hash.ts';
+import { formatFieldPath } from '../../../src/views/changes/change.ts';
 import { ensureRenderers } from '../../gitops/install.ts';
 import { type Loose, listUnits, type Unit, url } from './corpus.ts';
 

@@ -8,7 +8,7 @@ import { createSecretsManagerWriter } from '../../../src/adapters/secrets/secret
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import type { ClusterTest } from '../../../src/contracts/api/tenancy.ts';
 import type { CreateWebhookRequest } from '../../../src/contracts/api/webhooks.ts';
-import { formatLoginCode, tokenPrefix } from '../../../src/contracts/auth/token.ts';
+import { tokenPrefix } from '../../../src/contracts/auth/token.ts';
 import { getIdentityName } from '../../../src/contracts/deployment/clusters.ts';
 import { backlogLabel } from '../../../src/core/evidence/history/aws/record-region.ts';
 import { getAwsHistory } from '../../../src/core/evidence/history/list-changes.ts';
@@ -16,6 +16,7 @@ import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
+import { formatLoginCode } from '../../../src/views/auth/principal.ts';
 import { pollUntil } from '../../k8s/poll.ts';
 import { readPublishedPorts } from '../../localstack/published-ports.ts';
 import { bootstrap, deploy, type Emulator, getClientConfig } from '../deploy.ts';

@@ -6,11 +6,11 @@ import {
   type StartQueryRequest,
   StopQueryCommand,
 } from '@aws-sdk/client-cloudwatch-logs';
-import { parseContainerLog } from '../../../contracts/aws/container-logs.ts';
 import type { TimeRange } from '../../../contracts/aws/evidence.ts';
 import { MendgateError, PostponedError } from '../../../contracts/common/errors.ts';
 import { parseInstant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import type { LogSearch, LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
+import { parseContainerLog } from '../../../shared/aws/container-logs.ts';
 import type { Points } from '../../aws/metric-data.ts';
 import { toPodPattern } from '../pod-names.ts';
 import { linkToLogs } from './links.ts';

@@ -1,5 +1,4 @@
 import { setTimeout } from 'node:timers/promises';
-import { listContainerLogGroups } from '../../../contracts/aws/container-logs.ts';
 import { MendgateError, rethrowPostponed } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
 import {
@@ -9,6 +8,7 @@ import {
   type SignalType,
 } from '../../../contracts/diagnosis/signals.ts';
 import type { EvidenceReader, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
+import { listContainerLogGroups } from '../../../shared/aws/container-logs.ts';
 import { locateRequestSeries } from '../request-metrics.ts';
 import type { SourceContext } from '../source.ts';
 import { readServiceCalls, readServiceMetrics } from './application-signals.ts';

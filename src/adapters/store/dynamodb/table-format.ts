@@ -1,8 +1,8 @@
 // One item of the table records the format of its data. It is written before any other item.
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { assertSupportedFormat, dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
 import type { Store } from '../../../core/platform/ports/storage.ts';
+import { assertSupportedFormat, dataFormat, dataFormatKey } from '../../../shared/store/data-format.ts';
 import { mapDynamoError } from './errors.ts';
 import { createDynamoStore } from './store.ts';
 

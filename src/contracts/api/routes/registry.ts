@@ -40,3 +40,6 @@ type ParamNames<Path> = Path extends `${string}:${infer Name}/${infer Rest}`
   : Path extends `${string}:${infer Name}`
     ? Name
     : never;
+
+/** Whether a user who is limited to projects can call a route. */
+export const isOpenToProjectMembers = (route: Route): boolean => route.projectMembers === true;

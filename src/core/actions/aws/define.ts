@@ -1,10 +1,11 @@
 import { type AwsActionId, type AwsChange, getAwsAction } from '../../../contracts/aws/changes.ts';
 import { isPublishing } from '../../../contracts/aws/resource-types/action.ts';
-import { type AwsStateOf, type awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { AwsStateOf, awsKinds } from '../../../contracts/aws/resources.ts';
 import { copyAsJson, type Json } from '../../../contracts/common/json.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { type AwsView, findAwsView, isViewOf } from '../../evidence/aws/view.ts';
 import type { Action, ActionContext, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { getStatus, listChangeReferences } from './references.ts';

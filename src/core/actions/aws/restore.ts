@@ -3,10 +3,11 @@
 import type { AwsChange } from '../../../contracts/aws/changes.ts';
 import type { AwsReference, AwsSettings } from '../../../contracts/aws/evidence.ts';
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { labelFields } from '../../../views/changes/field-label.ts';
 import { type AwsView, findAwsView } from '../../evidence/aws/view.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';

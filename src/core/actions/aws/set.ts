@@ -3,9 +3,10 @@
 import { z } from 'zod';
 import { awsSetActionId, fieldActions } from '../../../contracts/aws/changes.ts';
 import { findAccepted, findResourceType, findSetting } from '../../../contracts/aws/resource-types/registry.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { labelFields } from '../../../views/changes/field-label.ts';
 import { findAwsView } from '../../evidence/aws/view.ts';
 import { getField } from '../../evidence/changes/revert.ts';

@@ -1,8 +1,8 @@
 // Fields that the API server lets nobody change. Their object has to be deleted and created again.
 
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';

@@ -1,7 +1,6 @@
-import { formatKind } from '../../../contracts/common/resource.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, type Deployment, type KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { formatResource } from '../../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { getManifest } from '../../evidence/changes/desired-state.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';

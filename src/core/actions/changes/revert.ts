@@ -1,12 +1,11 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
-import { formatKind } from '../../../contracts/common/resource.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { joinSentences, truncateText } from '../../../text/text.ts';
 import { describeFieldDiff, formatFieldName } from '../../../views/changes/change.ts';
 import { canNameFields, labelFields } from '../../../views/changes/field-label.ts';
-import { formatResource } from '../../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { getValueAt, isJsonEqual } from '../../platform/common/json.ts';

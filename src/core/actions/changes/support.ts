@@ -1,5 +1,5 @@
-import { formatKind } from '../../../contracts/common/resource.ts';
 import type { Deployment, Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatKind } from '../../../views/common/resource.ts';
 import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { draftRestarts, type Restarts, restartedKinds } from '../consumers.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workloads/template-action.ts';

@@ -1,9 +1,8 @@
 import * as z from 'zod';
-import { isKnownBuiltInKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { isKnownBuiltInKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { parseQuantity } from '../../../shared/kubernetes/quantity.ts';
-import { nameKindOf } from '../../../views/kubernetes/any-kind.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { createListParser } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';

@@ -1,12 +1,12 @@
 // Deletes one object of any kind. Mendgate does that itself only if it can put the object back.
 
 import * as z from 'zod';
-import { formatKind } from '../../../contracts/common/resource.ts';
 import { getKindGroup } from '../../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import { deleteActionId } from '../../../contracts/remediation/sequence.ts';
 import { describePendingDeletion, isGeneratedBy, listFinalizers } from '../../../shared/kubernetes/dependents.ts';
 import { findAccessProtection } from '../../../shared/kubernetes/protection.ts';
+import { formatKind } from '../../../views/common/resource.ts';
 import { getManifest } from '../../evidence/changes/desired-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { isDeletingPvcs } from '../../evidence/cluster/storage/pvcs.ts';

@@ -3,8 +3,9 @@
 import type { AwsDescription, AwsEvent, AwsEvidence, AwsMetric, AwsSettings } from '../../../contracts/aws/evidence.ts';
 import { metricSource, namingDimensions } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { awsResourceTypes } from '../../../contracts/aws/resource-types/registry.ts';
-import { type AwsRef, type AwsState, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { type AwsRef, type AwsState, awsKinds } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import {
   findAwsAddresses,
   findAwsArns,

@@ -3,10 +3,11 @@
 import type { AwsLink } from '../../../contracts/aws/evidence.ts';
 import { namingDimensions } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
-import { type AwsRef, awsKinds, formatAwsRef, hasAddress } from '../../../contracts/aws/resources.ts';
+import { type AwsRef, awsKinds, hasAddress } from '../../../contracts/aws/resources.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { sortByLikeness } from '../../../text/text.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { listReached } from '../../evidence/aws/view.ts';
 import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
 import { toTarget } from '../../evidence/finding.ts';

@@ -1,7 +1,8 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AwsDescription, AwsMetric, AwsResourceEvidence } from '../../../contracts/aws/evidence.ts';
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
-import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
 import { findFailedLastRun, findPastFailure, isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
 import { type Call, createCallFinder, isAtHost } from './calls.ts';

@@ -1,10 +1,11 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AwsEvidence, AwsResourceEvidence } from '../../../contracts/aws/evidence.ts';
 import { logGroup, metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
-import { type AwsRef, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { type AwsRef, awsKinds } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatAwsLocation } from '../../../views/common/resource.ts';
 import type { Aws } from '../../platform/ports/aws.ts';
 import { findAwsClients } from './clients.ts';

@@ -1,6 +1,7 @@
 import type { AwsEvidence, AwsLink } from '../../../contracts/aws/evidence.ts';
-import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { listReached } from '../../evidence/aws/view.ts';
 
 /** Adds the account and Region of the evidence to a reference. */

@@ -1,12 +1,13 @@
 // Reads what the log of a resource reports as problems, and the lines that a metric filter counts.
 
 import * as z from 'zod';
-import { findLoggingCluster, parseContainerLog } from '../../../contracts/aws/container-logs.ts';
 import type { AwsEvent, AwsLogSource, AwsResourceEvidence, TimeRange } from '../../../contracts/aws/evidence.ts';
-import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { rethrowPostponed } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
+import { findLoggingCluster, parseContainerLog } from '../../../shared/aws/container-logs.ts';
 import { formatLogSource } from '../../../views/aws/evidence.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
 import { maxAlertDelaySeconds } from '../../evidence/aws/signals.ts';
 import { attempt, getRange, type Reading, sanitizeEvents } from './reads.ts';

@@ -3,7 +3,8 @@
 import type { AwsMetric, AwsResourceEvidence, Datapoints } from '../../../contracts/aws/evidence.ts';
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
-import { type AwsRef, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { type AwsRef, awsKinds } from '../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { buildMetricQuery, formatDimensions, listMetricQueries, sum } from '../../evidence/aws/metrics.ts';
 import { isAlertMetric, listMovedSignals } from '../../evidence/aws/signals.ts';
 import { selectAtFault } from './locate/members.ts';

@@ -1,5 +1,5 @@
 import type { AwsDescription } from '../../../contracts/aws/evidence.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import type { Aws } from '../../platform/ports/aws.ts';
 
 /**

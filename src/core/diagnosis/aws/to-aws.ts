@@ -1,9 +1,10 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
-import { alarmKind, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { alarmKind } from '../../../contracts/aws/resources.ts';
 import { rethrowPostponed } from '../../../contracts/common/errors.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import type { Aws } from '../../platform/ports/aws.ts';
 import type { Scope } from '../scope.ts';

@@ -1,8 +1,9 @@
 import type { AwsEvidence, AwsLink } from '../../../contracts/aws/evidence.ts';
-import { alarmKind, awsKinds, formatAwsRef, hasAddress, leadsToCluster } from '../../../contracts/aws/resources.ts';
+import { alarmKind, awsKinds, hasAddress, leadsToCluster } from '../../../contracts/aws/resources.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import { canBeIn, findNamedCluster } from '../../alerts/clusters.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';

@@ -1,10 +1,10 @@
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type ChangeView, isMetadata } from '../../../contracts/changes/report.ts';
 import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson, type Json } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatFieldName } from '../../../views/changes/change.ts';
 import { toChangeView } from '../../../views/changes/report.ts';
 import { summarizeChange } from '../../../views/changes/sentence.ts';

@@ -1,11 +1,12 @@
 // The releases of a cluster, as they affect one of its objects.
 
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../shared/kubernetes/quantity.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { getField } from '../../evidence/changes/revert.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import {

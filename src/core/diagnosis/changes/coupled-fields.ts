@@ -1,5 +1,6 @@
 // Some fields must be reverted together, or the object would be invalid or inconsistent.
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 
 /** Returns those of a change's fields that are among the chosen ones, or belong with one of them. */

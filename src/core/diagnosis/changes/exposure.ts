@@ -1,11 +1,10 @@
 // How much the failure of a Kubernetes object can be due to a changed object.
 
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
-import { getShortKind, isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { getShortKind, isKnownKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { serviceNameLabel } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { nameKindOf } from '../../../views/kubernetes/any-kind.ts';
-import { serviceNameLabel } from '../../../views/kubernetes/core.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { listAllContainers } from '../../actions/workloads/workload.ts';

@@ -1,8 +1,9 @@
 // How plausible it is that one changed field explains a failure. This knows what Kubernetes does with a field, and
 // nothing about applications or their messages.
 
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../shared/kubernetes/quantity.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { runningStages as running, type Stage } from '../../evidence/cluster/workloads/stages.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 

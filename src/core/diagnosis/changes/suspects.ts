@@ -1,10 +1,10 @@
 // What it takes to undo a release.
 
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { changeCause, type ReleasePart, toBlamedField } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, restOfRelease, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { formatFieldName } from '../../../views/changes/change.ts';
+import { formatFieldName, formatFieldPath } from '../../../views/changes/change.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';

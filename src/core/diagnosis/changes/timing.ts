@@ -1,8 +1,9 @@
 // When a change in a cluster takes effect.
 
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { defaultGraceSeconds, getGraceSeconds } from '../../evidence/cluster/workloads/revisions.ts';
 import { hasFailingPods, type StagedWorkload } from '../../evidence/cluster/workloads/stages.ts';

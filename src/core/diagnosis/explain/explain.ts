@@ -1,9 +1,9 @@
 // Says why each failure happens: by what the rules found at its source, or by what the failure looks like from its path.
 
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { formatValue } from '../../../views/alerts/query.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { toCitedLine } from '../../../views/diagnosis/provenance.ts';
 import { type Evidence, toTarget } from '../../evidence/finding.ts';
 import { isSameTarget } from '../../evidence/format.ts';

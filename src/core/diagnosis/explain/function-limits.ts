@@ -1,9 +1,9 @@
 // The limits of a Lambda function at which AWS reports no error of their own, unlike a throttle or a killed process.
 
 import { toRecords } from '../../../contracts/aws/resource-types/action.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { FieldPath } from '../../../contracts/changes/change.ts';
 import { minLimitShare } from '../../../contracts/diagnosis/observation.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import {
   canUseConcurrency,
   describeUsedMemory,

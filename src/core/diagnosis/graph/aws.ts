@@ -2,11 +2,12 @@
 
 import type { AwsEvent, AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { stream } from '../../../contracts/aws/resource-types/kinesis.ts';
-import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { describeDiff } from '../../../views/changes/sentence.ts';
 import type { Provenance } from '../../../views/diagnosis/provenance.ts';
 import { findCountEnd, listStartedTraffic } from '../../evidence/aws/omitted-counts.ts';

@@ -1,9 +1,10 @@
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
-import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import { appendUnit } from '../../../views/alerts/query.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { foldName } from '../../alerts/labels.ts';
 import { formatHistory } from '../../evidence/aws/metrics.ts';
 import { findSeriesUnit } from '../../evidence/aws/units.ts';

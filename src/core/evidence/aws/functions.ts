@@ -1,6 +1,7 @@
 // What the evidence says about the way in which a Lambda function uses its limits.
 
-import { type AwsStateOf, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { median } from './metrics.ts';
 import { isSymptom, listMovedSignals } from './signals.ts';
 import type { AwsView } from './view.ts';

@@ -1,7 +1,7 @@
 import type { AwsResourceChange, AwsSettings } from '../../../contracts/aws/evidence.ts';
 import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { describeFieldDiff } from '../../../views/changes/change.ts';
 import { createPseudonymizer } from '../../platform/common/evidence-redactor.ts';
 import { diffObjects } from '../changes/diff.ts';

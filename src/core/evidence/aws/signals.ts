@@ -3,9 +3,10 @@
 import type { Datapoints } from '../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { Signal, SignalRole } from '../../../contracts/aws/resource-types/resource-type.ts';
-import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant, secondsBetween, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { minLimitShare, type ObservationOf } from '../../../contracts/diagnosis/observation.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { foldName } from '../../alerts/labels.ts';
 import { compareWithBaseline } from '../metrics/changes.ts';
 import { type Baseline, computeBaseline } from '../metrics/metric.ts';

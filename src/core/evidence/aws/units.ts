@@ -3,7 +3,8 @@
 import type { AwsAlarm, AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { MetricUnit } from '../../../contracts/aws/resource-types/resource-type.ts';
-import { type AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatDuration } from '../../../views/common/time.ts';
 
 /** Matches the name of a metric that is a percentage. */

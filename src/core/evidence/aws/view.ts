@@ -1,8 +1,9 @@
 import type { AwsEvent, AwsEvidence, AwsResourceEvidence, Datapoints } from '../../../contracts/aws/evidence.ts';
-import { type AwsState, type AwsStateOf, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { type AwsState, type AwsStateOf, awsKinds } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 
 /** Covers three datapoints of EC2 basic monitoring, and the delay with which CloudWatch publishes them. */
 const recentSeconds = 15 * 60;

@@ -1,7 +1,6 @@
 import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
-import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind, nameKindOf } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { nameKindOf } from '../../../views/kubernetes/any-kind.ts';
 
 /**
  * A tool or controller that manages an object. `reverts` is true if it undoes drift automatically. Helm does so only on

@@ -1,6 +1,7 @@
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { Baseline } from '../../../contracts/changes/history.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { createPseudonymizer } from '../../platform/common/evidence-redactor.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { getDesiredState, getManifest } from '../changes/desired-state.ts';

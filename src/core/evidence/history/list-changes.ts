@@ -1,7 +1,7 @@
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { Change } from '../../../contracts/changes/change.ts';
 import type { HistoryGap, Recording } from '../../../contracts/changes/history.ts';
 import { addSeconds, compareByTime, type Instant } from '../../../contracts/common/time.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import type { Item, Store, Write } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { historyPartition, indexes, keys, prefixes } from '../../platform/store/keys.ts';

@@ -1,7 +1,6 @@
 import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
-import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind, nameKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { type AnyKind, type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
-import { nameKind } from '../../../views/kubernetes/any-kind.ts';
 import type { ResourceType } from '../../platform/ports/cluster.ts';
 import { sha256Hex } from '../../platform/store/hash.ts';
 import { getDesiredState } from '../changes/desired-state.ts';

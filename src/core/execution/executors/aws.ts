@@ -1,11 +1,12 @@
 import { type AwsChange, getAwsAction, invertChange, listChangedValues } from '../../../contracts/aws/changes.ts';
 import type { AwsDescription } from '../../../contracts/aws/evidence.ts';
 import { findResourceType, findSetting } from '../../../contracts/aws/resource-types/registry.ts';
-import { AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
+import { AwsRef } from '../../../contracts/aws/resources.ts';
 import { MendgateError, PostponedError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { describeAbsent, getStatus, listChangeReferences } from '../../actions/aws/references.ts';
 import { dropPseudonyms } from '../../actions/masked-text.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';

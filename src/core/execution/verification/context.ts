@@ -1,4 +1,4 @@
-import { AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { AwsRef } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { verifierPorts } from '../../../contracts/deployment/wiring.ts';
@@ -6,6 +6,7 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { AlertRecord } from '../../../contracts/incidents/incident.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
 import { ChangeFacts } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { createStateReader, type StateReader } from '../../diagnosis/collect/state-reader.ts';

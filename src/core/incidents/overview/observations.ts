@@ -1,11 +1,11 @@
 // Words the top of the ranked observations for a first screen.
 
-import { formatKind, type Resource } from '../../../contracts/common/resource.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Diagnosis, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import { addPeriod } from '../../../text/text.ts';
-import { formatResource } from '../../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { formatObservation, formatTime } from '../../../views/diagnosis/observation.ts';
 import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';

@@ -1,12 +1,12 @@
 // The part of an overview that needs no incident: only a finding, what was observed, and its plans.
 
-import { formatKind, type Resource } from '../../../contracts/common/resource.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Diagnosis, Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { ProblemSummary } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import { formatResource } from '../../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { isUnexplained } from '../../../views/diagnosis/gaps.ts';
 import { formatFindingTitle } from '../../../views/incidents/overview.ts';
 import { type CauseContext, describeCause, listShownEvidence } from './cause.ts';

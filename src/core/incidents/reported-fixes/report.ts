@@ -1,6 +1,6 @@
+import { maxFixNoteLength } from '../../../contracts/api/lifecycle.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { maxFixNoteLength } from '../../../contracts/incidents/fix-report.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { normalizeLine, sanitizeLine } from '../../../text/text.ts';
 import { findFixReportObstacle } from '../../../views/incidents/fix-report.ts';

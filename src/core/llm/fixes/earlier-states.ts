@@ -1,12 +1,13 @@
 // Turns the revision or change that a model names into parameters. No value comes from the model.
 
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
-import { type Change, type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import type { Suspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findWorkload, getRevisions } from '../../actions/workloads/workload.ts';

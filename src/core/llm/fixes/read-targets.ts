@@ -2,14 +2,14 @@
 
 import pMap from 'p-map';
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
-import { AwsRef, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { AwsRef } from '../../../contracts/aws/resources.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type EvidenceQuery, formatQuery, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
-import { isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
+import { isKnownKind, nameKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import type { ProposedFinding, ProposedStep } from '../../../contracts/llm/investigation.ts';
 import { ProgramCommand } from '../../../contracts/remediation/command.ts';
-import { nameKind } from '../../../views/kubernetes/any-kind.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { isDescribable } from '../../diagnosis/aws/collect.ts';
 import { collectedKinds } from '../../diagnosis/collect/collect.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';

@@ -3,15 +3,15 @@
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
 import type { AwsRef } from '../../../contracts/aws/resources.ts';
-import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import type { ClusterStateRecord, RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { getShortKind, isKnownKind, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { serviceNameLabel } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatAwsLocation, formatResource } from '../../../views/common/resource.ts';
-import { serviceNameLabel } from '../../../views/kubernetes/core.ts';
 import { listReferences } from '../../actions/consumers.ts';
 import { findTarget, listKnown } from '../../actions/edit.ts';
 import { toAwsResource } from '../../diagnosis/aws/links.ts';

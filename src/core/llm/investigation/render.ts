@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseJson } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { truncateText } from '../../../text/text.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
 import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';

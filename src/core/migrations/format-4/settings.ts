@@ -1,6 +1,6 @@
-import { describeRemovedField } from '../../../contracts/config/removed-fields.ts';
 import { unknownDeployment } from '../../../contracts/store/items.ts';
 import { isEarlierDefaultList } from '../../../shared/remediation/irreversible-actions.ts';
+import { describeRemovedField } from '../../../views/config/removed-fields.ts';
 import { keys } from '../../platform/store/keys.ts';
 import type { Conversion } from '../migration.ts';
 import { renameActions } from './renamed-actions.ts';

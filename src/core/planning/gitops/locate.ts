@@ -1,9 +1,9 @@
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
 import type { SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseImage } from '../../../shared/kubernetes/image.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { readField } from '../source-changes.ts';

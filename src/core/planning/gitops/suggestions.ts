@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Assignment, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import { getShortKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { GitStep } from '../../../contracts/remediation/step.ts';
+import { formatFieldPath } from '../../../views/changes/change.ts';
 import { maskJson } from '../../platform/common/masking.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { FileTree } from '../../platform/ports/git.ts';

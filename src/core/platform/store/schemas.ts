@@ -65,7 +65,6 @@ import { TemporaryChange } from '../../../contracts/remediation/temporary-change
 import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
 import { ActiveRunbook, Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
-import { dataFormat } from '../../../contracts/store/data-format.ts';
 import {
   ActiveIncident,
   AlarmContributors,
@@ -99,6 +98,7 @@ import { Projects } from '../../../contracts/tenancy/project.ts';
 import { Tenants } from '../../../contracts/tenancy/tenant.ts';
 import { UserStepRequest } from '../../../contracts/user-steps/request.ts';
 import type { AnyRequest } from '../../../shared/remediation/request.ts';
+import { dataFormat } from '../../../shared/store/data-format.ts';
 import type { Item, Key, Write } from '../ports/storage.ts';
 import { approvalOrderPrefix, getBudgetDay, indexes, listByAge } from './keys.ts';
 

@@ -6,7 +6,7 @@ import { stopExecution } from '../../../adapters/step-functions/stop.ts';
 import { readTableFormat } from '../../../adapters/store/dynamodb/table-format.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
-import { dataFormat } from '../../../contracts/store/data-format.ts';
+import { dataFormat } from '../../../shared/store/data-format.ts';
 import { joinSentences, toSentence } from '../../../text/text.ts';
 import { type LambdaHandler, logError, parseEvent, withMiddleware } from '../middleware.ts';
 import { closeMigration, migrateTable, type Progress } from '../migration/table.ts';

@@ -3,11 +3,11 @@
 import pMap from 'p-map';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
-import { dataFormat } from '../../../contracts/store/data-format.ts';
 import type { Replacement } from '../../../core/migrations/migrate.ts';
 import type { Item, Key, Store, Write } from '../../../core/platform/ports/storage.ts';
 import { hashJson } from '../../../core/platform/store/hash.ts';
 import { queryAll } from '../../../core/platform/store/read.ts';
+import { dataFormat } from '../../../shared/store/data-format.ts';
 
 /** An earlier release undoes the migration of a later one when its deployment is rolled back, so this must not change. */
 interface Entry {

@@ -9,12 +9,12 @@ import { initializeTable, readTableFormat, type TableAccess } from '../../../ada
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { dataFormat, dataFormatKey } from '../../../contracts/store/data-format.ts';
 import { listStoppedExecutions, type RestartRow } from '../../../core/incidents/restart.ts';
 import { buildReplacements, listMigratedTypes, type MigrationSource } from '../../../core/migrations/migrate.ts';
 import type { Item, Key, Store } from '../../../core/platform/ports/storage.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
 import { prefixes } from '../../../core/platform/store/keys.ts';
+import { dataFormat, dataFormatKey } from '../../../shared/store/data-format.ts';
 import { joinSentences, toSentence } from '../../../text/text.ts';
 import { concurrency, emptyJournal, listWritten, openOriginal, writeWithJournal } from './journal.ts';
 

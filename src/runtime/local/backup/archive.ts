@@ -12,7 +12,7 @@ import { getFreeBytes } from '../../../adapters/filesystem/disk-check.ts';
 import { makeDirectory } from '../../../adapters/filesystem/layout.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Instant } from '../../../contracts/common/time.ts';
-import { assertSupportedFormat } from '../../../contracts/store/data-format.ts';
+import { assertSupportedFormat } from '../../../shared/store/data-format.ts';
 
 /** The main database is first, so that the copy of the index has everything that it refers to. */
 export const databaseNames = ['mendgate.db', 'knowledge.db', 'demo.db'];

@@ -13,7 +13,7 @@ import { openDatabase } from '../../../adapters/store/sqlite/database.ts';
 import { checkKnowledgeIndex } from '../../../adapters/store/sqlite/knowledge-index.ts';
 import { copyDatabases } from '../../../adapters/store/sqlite/snapshot.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { dataFormat } from '../../../contracts/store/data-format.ts';
+import { dataFormat } from '../../../shared/store/data-format.ts';
 import { databaseNames, fileNames, type Manifest, writeArchive } from './archive.ts';
 
 /** The options of both `backup` and `restore`. */

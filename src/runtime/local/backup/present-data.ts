@@ -8,12 +8,12 @@ import { createPendingWrites } from '../../../adapters/store/sqlite/pending-writ
 import { openReserveFile } from '../../../adapters/store/sqlite/reserve-file.ts';
 import { createSqliteStore, scanItems } from '../../../adapters/store/sqlite/store.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
-import { dataFormat } from '../../../contracts/store/data-format.ts';
 import { migrateItem } from '../../../core/migrations/migrate.ts';
 import type { Item, Key, Store } from '../../../core/platform/ports/storage.ts';
 import { keys } from '../../../core/platform/store/keys.ts';
 import { loadItem } from '../../../core/platform/store/read.ts';
 import { schemas } from '../../../core/platform/store/schemas.ts';
+import { dataFormat } from '../../../shared/store/data-format.ts';
 
 const accessTypes = (
   [

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDataDirectory } from '../../../../src/adapters/filesystem/data-directory.ts';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
-import { dataFormat } from '../../../../src/contracts/store/data-format.ts';
+import { dataFormat } from '../../../../src/shared/store/data-format.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import {
   addQueueRunbook,

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { dataFormat } from '../../../../src/contracts/store/data-format.ts';
+import { dataFormat } from '../../../../src/shared/store/data-format.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import { createTempDir, expectCliError, mendgate, spawnCli } from '../../../support/process/run-cli.ts';
 import { startServerProcess } from '../../../support/process/server-process.ts';

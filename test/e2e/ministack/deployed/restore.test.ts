@@ -25,10 +25,10 @@ import { createS3ObjectStore } from '../../../../src/adapters/store/s3/object-st
 import type { DocumentList } from '../../../../src/contracts/api/knowledge.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts';
-import { dataFormatKey } from '../../../../src/contracts/store/data-format.ts';
 import { verifyAuditLog } from '../../../../src/core/platform/store/audit-chain.ts';
 import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
 import { queryAll } from '../../../../src/core/platform/store/read.ts';
+import { dataFormatKey } from '../../../../src/shared/store/data-format.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { getConfigPath } from '../../../../tools/stack/deploy.ts';
 import { getClientEnvironment } from '../../../../tools/stack/up.ts';

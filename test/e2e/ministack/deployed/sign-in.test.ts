@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, inject, test } from 'vitest';
-import { formatLoginCode } from '../../../../src/contracts/auth/token.ts';
 import { hashSecret } from '../../../../src/core/platform/access/auth/tokens.ts';
+import { formatLoginCode } from '../../../../src/views/auth/principal.ts';
 import { createDeploymentClient } from './client.ts';
 import { signToken } from './issuer.ts';
 

@@ -4,11 +4,11 @@ import { type FunctionId, functionIds, getFunctionPorts } from '../../../../lib/
 import { encryptionContextKey } from '../../../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../../../src/contracts/alerts/webhook.ts';
 import { readTokenSecretPrefix, repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
-import { dataFormatKey } from '../../../../src/contracts/store/data-format.ts';
 import { linkSecretName } from '../../../../src/core/approvals/link.ts';
 import type { Key } from '../../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { keepActiveEvent } from '../../../../src/shared/deployment/keep-active.ts';
+import { dataFormatKey } from '../../../../src/shared/store/data-format.ts';
 import {
   findResources,
   getLogicalId,

@@ -3,9 +3,8 @@
 
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
+import { isOpenToProjectMembers, type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { Role } from '../../../../src/contracts/auth/user.ts';
-import { isOpenToProjectMembers } from '../../../../src/contracts/tenancy/routes.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { createStrategy } from '../../../../src/core/learning/strategies.ts';
 import type { Write } from '../../../../src/core/platform/ports/storage.ts';

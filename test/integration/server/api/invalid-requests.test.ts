@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { listRouteErrors } from '../../../../src/contracts/api/routes/route.ts';
 import { type ErrorCode, errorCodes } from '../../../../src/contracts/common/errors.ts';
-import { buildOpenApiDocument } from '../../../../src/contracts/openapi/document.ts';
+import { buildOpenApiDocument } from '../../../../src/views/openapi/document.ts';
 import { createSchemaLookup } from '../../../support/openapi-validation.ts';
 import { expectProblem, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 

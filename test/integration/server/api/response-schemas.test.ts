@@ -2,12 +2,12 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { type Route, type RouteId, routes } from '../../../../src/contracts/api/routes/registry.ts';
-import { formatLoginCode } from '../../../../src/contracts/auth/token.ts';
-import { buildOpenApiDocument } from '../../../../src/contracts/openapi/document.ts';
-import { getSchemaName } from '../../../../src/contracts/openapi/schemas.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { appendEntry } from '../../../../src/core/llm/investigation/conversation.ts';
 import { digestObservation } from '../../../../src/core/llm/investigation/quotations.ts';
+import { formatLoginCode } from '../../../../src/views/auth/principal.ts';
+import { buildOpenApiDocument } from '../../../../src/views/openapi/document.ts';
+import { getSchemaName } from '../../../../src/views/openapi/schemas.ts';
 import { storeNightlyHistory } from '../../../support/builders/episodes.ts';
 import { token as gitToken, startGitHost } from '../../../support/fakes/git-host.ts';
 import { createSchemaLookup } from '../../../support/openapi-validation.ts';

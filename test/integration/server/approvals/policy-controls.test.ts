@@ -7,7 +7,7 @@ import { addSeconds, secondsBetween } from '../../../../src/contracts/common/tim
 import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
 import { prepareStart } from '../../../../src/core/policy/limits.ts';
-import { runReplay } from '../../../../src/views/api/policy-replay.ts';
+import { runReplay } from '../../../../src/views/policy/replay.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
 import { startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import type { AlertSource } from '../../../../src/contracts/alerts/alert.ts';
 import type { AwsMetric } from '../../../../src/contracts/aws/evidence.ts';
-import { type AwsRef, awsKinds, formatAwsRef } from '../../../../src/contracts/aws/resources.ts';
+import { type AwsRef, awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { validateDelivery } from '../../../../src/core/alerts/parse-delivery.ts';
 import { collectAwsState } from '../../../../src/core/diagnosis/aws/collect.ts';
 import type { Aws, AwsAccount } from '../../../../src/core/platform/ports/aws.ts';
+import { formatAwsRef } from '../../../../src/views/aws/resources.ts';
 
 const at = '2026-03-01T08:00:00.000Z';
 const location = { account: '111122223333', region: 'eu-west-1' };

@@ -1,13 +1,14 @@
 // @module-tag slow
 
 import { describe, expect, test } from 'vitest';
-import { awsKinds, formatAwsRef } from '../../../../src/contracts/aws/resources.ts';
+import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { toAwsResource } from '../../../../src/core/diagnosis/aws/links.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { listMovedSignals } from '../../../../src/core/evidence/aws/signals.ts';
 import { findAwsView, isKnownOnlyFromLog } from '../../../../src/core/evidence/aws/view.ts';
 import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { formatAwsRef } from '../../../../src/views/aws/resources.ts';
 import { formatObservation } from '../../../../src/views/diagnosis/observation.ts';
 import { addSeries, type Edit, editReport, respond } from '../../../support/aws-report-edits.ts';
 import { collectReport, type Report } from '../../../support/aws-reports.ts';

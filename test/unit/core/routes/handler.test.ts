@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import type { Route } from '../../../../src/contracts/api/routes/registry.ts';
+import { isOpenToProjectMembers } from '../../../../src/contracts/api/routes/registry.ts';
 import { defineRoutes } from '../../../../src/contracts/api/routes/route.ts';
 import { Liveness } from '../../../../src/contracts/api/system.ts';
 import type { Principal } from '../../../../src/contracts/auth/principal.ts';
 import { TokenScope } from '../../../../src/contracts/auth/scopes.ts';
-import { isOpenToProjectMembers } from '../../../../src/contracts/tenancy/routes.ts';
 import { authorizeRoute } from '../../../../src/core/platform/access/auth/authenticate.ts';
 import { defineHandlers, ok, parseBody } from '../../../../src/core/routes/handler.ts';
 

@@ -1,9 +1,8 @@
 // Says what a new value can do, from its place and its form. Who chose it plays no part.
 
-import { getShortKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { getShortKind, isKnownKind, nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findAccessProtection } from '../../../../shared/kubernetes/protection.ts';
-import { nameKindOf } from '../../../../views/kubernetes/any-kind.ts';
 import { type Field, listFields, listKeys, toFieldId } from '../../../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { listPlaceholders, maskObject } from '../../masked-text.ts';

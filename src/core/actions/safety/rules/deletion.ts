@@ -1,10 +1,9 @@
 // Says what goes with a deleted object, what relies on it, and whether it can be put back.
 
-import { formatKind } from '../../../../contracts/common/resource.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { type DeleteStep, hasRollback, isUserStep } from '../../../../contracts/remediation/step.ts';
 import { formatCount, toSentence } from '../../../../text/text.ts';
-import { formatResource } from '../../../../views/common/resource.ts';
+import { formatKind, formatResource } from '../../../../views/common/resource.ts';
 import { matchesServiceSelector } from '../../../evidence/cluster/network/services.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findProbableManager, findResourceManager } from '../../../evidence/cluster/resource-manager.ts';

@@ -3,8 +3,9 @@
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
 import type { AwsAlarm, AwsEvidence, AwsMetric } from '../../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import { alarmKind, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import { alarmKind } from '../../../../contracts/aws/resources.ts';
 import { isApplicationResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { extractAlarmContext } from '../../../alerts/sources/cloudwatch/dimensions.ts';
 import { redactJson } from '../../../platform/common/redaction.ts';
 import { attempt, getRange, reportOmitted, sanitize } from '../reads.ts';

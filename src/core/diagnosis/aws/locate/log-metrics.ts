@@ -1,10 +1,11 @@
 // Follows a metric that a log filter publishes to its lines and their writer.
 
-import { findLoggingCluster } from '../../../../contracts/aws/container-logs.ts';
 import type { AwsLogSource, AwsMetric } from '../../../../contracts/aws/evidence.ts';
 import { logGroup } from '../../../../contracts/aws/resource-types/cloudwatch.ts';
 import { awsResourceTypes } from '../../../../contracts/aws/resource-types/registry.ts';
-import { awsKinds, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../../contracts/aws/resources.ts';
+import { findLoggingCluster } from '../../../../shared/aws/container-logs.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { attempt, reportOmitted } from '../reads.ts';
 import type { Match, Search } from './search.ts';
 

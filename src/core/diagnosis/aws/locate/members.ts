@@ -3,8 +3,8 @@
 import { isViolation, type Threshold } from '../../../../contracts/alerts/query.ts';
 import type { AwsMetric, Datapoints } from '../../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { median, sum } from '../../../evidence/aws/metrics.ts';
 import type { AwsReader } from '../../../platform/ports/aws.ts';
 import { getRange, reportOmitted } from '../reads.ts';

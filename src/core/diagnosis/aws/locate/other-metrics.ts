@@ -3,7 +3,8 @@
 import type { AwsMetric } from '../../../../contracts/aws/evidence.ts';
 import { metricSource } from '../../../../contracts/aws/resource-types/cloudwatch.ts';
 import { awsResourceTypes } from '../../../../contracts/aws/resource-types/registry.ts';
-import { awsKinds, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import { awsKinds } from '../../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { foldName } from '../../../alerts/labels.ts';
 import { formatDimensions } from '../../../evidence/aws/metrics.ts';
 import { attempt, sanitize } from '../reads.ts';

@@ -1,8 +1,9 @@
 // The tags by which an alert limits its resources. A resource is examined only if it is shown to have them.
 
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
-import { type AwsRef, awsKinds, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import { type AwsRef, awsKinds } from '../../../../contracts/aws/resources.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { extractAlertContext, findAwsLocation, foldName } from '../../../alerts/labels.ts';
 import { sanitize } from '../reads.ts';
 import { formatNames, type Match, matchesRef, matchesTag, type Search } from './search.ts';

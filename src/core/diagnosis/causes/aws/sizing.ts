@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { findAccepted } from '../../../../contracts/aws/resource-types/registry.ts';
-import { type FieldPath, formatFieldPath } from '../../../../contracts/changes/change.ts';
+import type { FieldPath } from '../../../../contracts/changes/change.ts';
 import type { Guardrails } from '../../../../contracts/config/settings.ts';
 import { findCeiling } from '../../../../shared/config/ceilings.ts';
 import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { median } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, getRecent } from '../../../evidence/aws/view.ts';
 import type { FixContext, FixValues } from '../fix.ts';

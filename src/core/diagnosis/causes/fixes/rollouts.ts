@@ -1,5 +1,5 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { listParts } from '../../../../contracts/changes/suspect.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { findAutoscaler } from '../../../actions/workloads/rollouts.ts';
 import { listItems, type Workload } from '../../../actions/workloads/workload.ts';

@@ -4,8 +4,8 @@ import {
   type Pod,
   type PodTemplate,
   type Service,
+  serviceNameLabel,
 } from '../../../../contracts/kubernetes/core.ts';
-import { serviceNameLabel } from '../../../../views/kubernetes/core.ts';
 import { memoizeByLists } from '../../state/list-cache.ts';
 import { parsePods } from '../../state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../types.ts';

@@ -1,9 +1,8 @@
 // The workloads that an operator runs for a custom resource. They follow that resource, so a fix changes it and not them.
 
-import { isKnownBuiltInKind, isKnownKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { isKnownBuiltInKind, isKnownKind, nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { nameKindOf } from '../../../../views/kubernetes/any-kind.ts';
 import type { ClusterState } from '../../types.ts';
 import { listWorkloadSummaries } from '../network/services.ts';
 import { listCustomWorkloads } from './custom-workloads.ts';

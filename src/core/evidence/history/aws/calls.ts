@@ -3,13 +3,14 @@
 import { listChangedValues } from '../../../../contracts/aws/changes.ts';
 import type { AwsWrite } from '../../../../contracts/aws/evidence.ts';
 import { awsResourceTypes, findResourceType, findSetting } from '../../../../contracts/aws/resource-types/registry.ts';
-import { type AwsRef, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../../contracts/aws/resources.ts';
 import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
 import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { AwsStep } from '../../../../contracts/remediation/step.ts';
 import { sanitizeLine } from '../../../../text/text.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { Write } from '../../../platform/ports/storage.ts';
 import { createChangeItem, getAwsHistory } from '../list-changes.ts';

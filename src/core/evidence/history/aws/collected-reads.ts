@@ -1,5 +1,6 @@
 // Lets the change history use the reads of a diagnosis. Each description of a resource takes several requests of an API quota.
-import { type AwsRef, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../../contracts/aws/resources.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import type { Aws } from '../../../platform/ports/aws.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { getAwsHistory } from '../list-changes.ts';

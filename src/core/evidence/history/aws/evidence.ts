@@ -1,9 +1,10 @@
 import type { AwsEvidence, AwsResourceEvidence } from '../../../../contracts/aws/evidence.ts';
-import { type AwsRef, formatAwsRef, getIamRegion } from '../../../../contracts/aws/resources.ts';
+import { type AwsRef, getIamRegion } from '../../../../contracts/aws/resources.ts';
 import type { Change } from '../../../../contracts/changes/change.ts';
 import { MendgateError, rethrowPostponed } from '../../../../contracts/common/errors.ts';
 import { addSeconds, compareByTime, type Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { describeGaps } from '../../../../views/changes/history.ts';
 import { formatUtcMinute } from '../../../../views/common/time.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';

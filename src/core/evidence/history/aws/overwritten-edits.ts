@@ -3,9 +3,9 @@
 
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
 import { AwsActionId, getAwsAction } from '../../../../contracts/aws/changes.ts';
-import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
 import { type Change, formatOwnManager } from '../../../../contracts/changes/change.ts';
 import { addSeconds } from '../../../../contracts/common/time.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../../../views/common/time.ts';
 import type { Store } from '../../../platform/ports/storage.ts';
 import { type HistoryRef, listObjectChanges } from '../list-changes.ts';

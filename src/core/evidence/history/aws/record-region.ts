@@ -1,11 +1,12 @@
 import type { AwsWrite } from '../../../../contracts/aws/evidence.ts';
 import { awsResourceTypes, findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import { AwsRef, formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import { AwsRef } from '../../../../contracts/aws/resources.ts';
 import type { Change } from '../../../../contracts/changes/change.ts';
 import type { ObjectVersions, Recording } from '../../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, toMillis } from '../../../../contracts/common/time.ts';
 import { sanitizeLine } from '../../../../text/text.ts';
+import { formatAwsRef } from '../../../../views/aws/resources.ts';
 import { queueAlerts } from '../../../alerts/incoming.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

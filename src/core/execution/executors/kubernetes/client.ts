@@ -1,8 +1,8 @@
 import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
-import { formatKind } from '../../../../contracts/common/resource.ts';
 import type { KubeObject, ObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
+import { formatKind } from '../../../../views/common/resource.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext, ObserveContext } from '../executor.ts';

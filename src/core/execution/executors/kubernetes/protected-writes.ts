@@ -1,9 +1,9 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { PatchOp } from '../../../../contracts/common/json.ts';
+import { nameKindOf } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject, ObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { findProtection } from '../../../../shared/kubernetes/protection.ts';
 import { formatResource } from '../../../../views/common/resource.ts';
-import { nameKindOf } from '../../../../views/kubernetes/any-kind.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 
 /**

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { type Change, type FieldDiff, formatFieldPath } from '../../../../contracts/changes/change.ts';
+import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { formatCount, truncateText } from '../../../../text/text.ts';
-import { describeFieldDiff, summarizeDiff } from '../../../../views/changes/change.ts';
+import { describeFieldDiff, formatFieldPath, summarizeDiff } from '../../../../views/changes/change.ts';
 import { isFromLastApplied } from '../../../diagnosis/collect/last-applied.ts';
 import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import { deriveId } from '../../../platform/store/hash.ts';

@@ -2,9 +2,13 @@
 
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { EndpointSlice, formatObjectRef as formatRef, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import {
+  EndpointSlice,
+  formatObjectRef as formatRef,
+  type KubeObject,
+  serviceNameLabel,
+} from '../../../../contracts/kubernetes/core.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../../views/diagnosis/gaps.ts';
-import { serviceNameLabel } from '../../../../views/kubernetes/core.ts';
 import { findCandidates } from '../../../diagnosis/candidates.ts';
 import { findObjects, listResourceWorkloads } from '../../../diagnosis/subjects.ts';
 import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';

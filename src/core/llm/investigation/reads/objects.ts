@@ -1,11 +1,9 @@
 import * as z from 'zod';
 import { formatGrantName } from '../../../../contracts/deployment/clusters.ts';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { isCustomGroup, isKnownKind, knownTypes } from '../../../../contracts/kubernetes/any-kind.ts';
-import { formatObjectRef, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { isCustomGroup, isKnownKind, knownTypes, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
+import { formatObjectRef, type KubeObject, serviceNameLabel } from '../../../../contracts/kubernetes/core.ts';
 import { parseGapReason } from '../../../../views/diagnosis/gaps.ts';
-import { nameKind } from '../../../../views/kubernetes/any-kind.ts';
-import { serviceNameLabel } from '../../../../views/kubernetes/core.ts';
 import { maxConfigValueLength } from '../../../diagnosis/collect/sanitize.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';

@@ -1,8 +1,8 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { diffOrder, diffSource, readField, withField } from '../../source-changes.ts';
 import { isGenerationOf } from '../hashed-names.ts';
 import { hasGeneratedName, parseObjects } from './documents.ts';

@@ -1,9 +1,9 @@
 // What an edit changes besides the planned fields, in the form that approvers see.
 
 import { diffArrays } from 'diff';
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { maskJson } from '../../../platform/common/masking.ts';
 import { readField } from '../../source-changes.ts';
 import type { ChangedObject } from './compare.ts';

@@ -1,9 +1,9 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { removeCopies } from '../../../../contracts/common/json.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { FieldPath, GitOpsKind, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { findDeployer } from '../../../evidence/cluster/deployer.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
 import { listConfigMapNames } from '../../../evidence/history/health.ts';

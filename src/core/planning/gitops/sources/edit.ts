@@ -1,7 +1,7 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { CommitFiles, SourceEdit } from '../../../../contracts/gitops/source.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
 import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { redactText } from '../../../platform/common/redaction.ts';

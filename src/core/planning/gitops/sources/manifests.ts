@@ -1,7 +1,7 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
 import { parseImage } from '../../../../shared/kubernetes/image.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { parsePointer } from '../../../platform/common/json.ts';
 import { buildMergePatch, isSourceOf, readField, toPatchValue, withField } from '../../source-changes.ts';
 import { type Checkout, cannotEdit } from './checkout.ts';

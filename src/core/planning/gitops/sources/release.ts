@@ -1,7 +1,7 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import type { Release, ReleaseContainer, SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseImage } from '../../../../shared/kubernetes/image.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { findContainer } from '../../helm-conventions.ts';
 import { readField } from '../../source-changes.ts';

@@ -14,9 +14,9 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { copyAsJson, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../../contracts/gitops/source.ts';
+import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { findElement, readField, withField } from '../../source-changes.ts';

@@ -7,11 +7,12 @@ import type {
   TokenView,
 } from '../../../../contracts/api/auth.ts';
 import type { AuthMethod, Principal } from '../../../../contracts/auth/principal.ts';
-import { formatLoginCode, SessionMethod, type Token, tokenPrefix } from '../../../../contracts/auth/token.ts';
+import { SessionMethod, type Token, tokenPrefix } from '../../../../contracts/auth/token.ts';
 import { getSignInDeadline, isRevoked, type User } from '../../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { formatLoginCode } from '../../../../views/auth/principal.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store } from '../../ports/storage.ts';
 import { commit } from '../../store/commit.ts';

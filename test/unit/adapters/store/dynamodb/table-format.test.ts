@@ -6,8 +6,8 @@ import {
   initializeTable,
   requireCurrentFormat,
 } from '../../../../../src/adapters/store/dynamodb/table-format.ts';
-import { dataFormat, dataFormatKey } from '../../../../../src/contracts/store/data-format.ts';
 import type { Item, Write } from '../../../../../src/core/platform/ports/storage.ts';
+import { dataFormat, dataFormatKey } from '../../../../../src/shared/store/data-format.ts';
 import { dynoxideSkipReason, startDynoxide } from '../../../../support/fakes/dynoxide.ts';
 
 const buildItem = (sk: string): Item => ({ pk: 'acme#NOTES', sk, type: 'NOTE', v: 1, rev: 1, body: {} });

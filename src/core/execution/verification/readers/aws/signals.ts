@@ -3,13 +3,13 @@
 import * as z from 'zod';
 import { findResourceType } from '../../../../../contracts/aws/resource-types/registry.ts';
 import type { SignalRole } from '../../../../../contracts/aws/resource-types/resource-type.ts';
-import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
 import { undoActionId } from '../../../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { formatCount } from '../../../../../text/text.ts';
+import { formatAwsRef } from '../../../../../views/aws/resources.ts';
 import { hasBacklog } from '../../../../evidence/aws/queues.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
 import { getUpperMedian } from '../../../../platform/common/median.ts';

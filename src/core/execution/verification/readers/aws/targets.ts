@@ -1,11 +1,12 @@
 // Measures the state of the AWS resources that a plan changes, and its finding.
-import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
+
 import { isRevertAction } from '../../../../../contracts/changes/revert.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Plan } from '../../../../../contracts/remediation/plan.ts';
 import type { Indicator } from '../../../../../contracts/remediation/verification.ts';
+import { formatAwsRef } from '../../../../../views/aws/resources.ts';
 import { getMetricsSource } from '../../../../diagnosis/aws/metrics.ts';
 import { isSteady } from '../../../../diagnosis/causes/aws/ecs.ts';
 import { getAwsCause } from '../../../../diagnosis/causes/aws/registry.ts';

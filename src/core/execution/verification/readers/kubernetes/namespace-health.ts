@@ -1,7 +1,6 @@
 import { type Instant, parseInstant, secondsBetween, toMillis } from '../../../../../contracts/common/time.ts';
-import { EndpointSlice, type Pod } from '../../../../../contracts/kubernetes/core.ts';
+import { EndpointSlice, type Pod, serviceNameLabel } from '../../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../../contracts/remediation/plan.ts';
-import { serviceNameLabel } from '../../../../../views/kubernetes/core.ts';
 import { findCondition, isActivePod, isReady } from '../../../../evidence/cluster/pods/pod-state.ts';
 import { getController } from '../../../../evidence/cluster/workloads/ownership.ts';
 import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../../evidence/state/parse.ts';

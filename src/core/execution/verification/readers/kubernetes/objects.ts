@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { formatKind } from '../../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
 import { isKnownBuiltInKind, isKnownKind } from '../../../../../contracts/kubernetes/any-kind.ts';
 import { Condition, type KubeObject } from '../../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../../shared/kubernetes/quantity.ts';
+import { formatKind } from '../../../../../views/common/resource.ts';
 import { analyzeCandidate } from '../../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../../diagnosis/revalidate.ts';
 import { isLongRunning, isWorkloadKind } from '../../../../evidence/cluster/workloads/kinds.ts';

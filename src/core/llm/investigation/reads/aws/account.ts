@@ -1,9 +1,9 @@
 import type { AwsEvidence, AwsResourceEvidence } from '../../../../../contracts/aws/evidence.ts';
 import type { AwsRef } from '../../../../../contracts/aws/resources.ts';
-import { formatAwsRef } from '../../../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../../../contracts/incidents/incident.ts';
+import { formatAwsRef } from '../../../../../views/aws/resources.ts';
 import { getEksIdentity } from '../../../../alerts/clusters.ts';
 import { createCallFinder } from '../../../../diagnosis/aws/calls.ts';
 import { createAwsEvidence } from '../../../../diagnosis/aws/collect.ts';

@@ -1,10 +1,11 @@
 import type * as z from 'zod';
 import type { AwsLogSource, TimeRange } from '../../../../../contracts/aws/evidence.ts';
 import { logGroup } from '../../../../../contracts/aws/resource-types/cloudwatch.ts';
-import { type AwsRef, formatAwsRef } from '../../../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../../../../contracts/common/errors.ts';
 import { compareByTime, type Instant } from '../../../../../contracts/common/time.ts';
 import { sanitizeText } from '../../../../../text/text.ts';
+import { formatAwsRef } from '../../../../../views/aws/resources.ts';
 import { isDescribable } from '../../../../diagnosis/aws/collect.ts';
 import { formatEvent } from '../../../../evidence/aws/view.ts';
 import { maskText } from '../../../../platform/common/masking.ts';

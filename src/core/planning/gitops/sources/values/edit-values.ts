@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
+import { formatFieldPath } from '../../../../../views/changes/change.ts';
 import { readField, withField } from '../../../source-changes.ts';
 import { type Attempt, type Checkout, cannotEdit, resolvePath } from '../checkout.ts';
 import { type Definition, findDefinition } from '../definitions.ts';

@@ -1,6 +1,6 @@
-import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import type { Json } from '../../../../../contracts/common/json.ts';
 import type { SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
+import { formatFieldPath } from '../../../../../views/changes/change.ts';
 import { findContainer } from '../../../helm-conventions.ts';
 import { isSourceOf, readField } from '../../../source-changes.ts';
 import { isImage } from '../images.ts';

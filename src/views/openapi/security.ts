@@ -1,4 +1,4 @@
-import type { Route } from '../api/routes/registry.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
 
 /** The authentication methods of the API. */
 export const securitySchemes = {

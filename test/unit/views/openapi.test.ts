@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { Bytes } from '../../../../src/contracts/api/common.ts';
-import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
-import type { OpenApi } from '../../../../src/contracts/api/system.ts';
-import { namedSchemas } from '../../../../src/contracts/common/schema-names.ts';
-import { buildOpenApiDocument } from '../../../../src/contracts/openapi/document.ts';
-import { getSchemaName } from '../../../../src/contracts/openapi/schemas.ts';
-import { createSchemaLookup, OpenApiSpec } from '../../../support/openapi-validation.ts';
-import { readText } from '../../../support/source-files.ts';
+import { Bytes } from '../../../src/contracts/api/common.ts';
+import { type Route, routes } from '../../../src/contracts/api/routes/registry.ts';
+import type { OpenApi } from '../../../src/contracts/api/system.ts';
+import { namedSchemas } from '../../../src/contracts/common/schema-names.ts';
+import { buildOpenApiDocument } from '../../../src/views/openapi/document.ts';
+import { getSchemaName } from '../../../src/views/openapi/schemas.ts';
+import { createSchemaLookup, OpenApiSpec } from '../../support/openapi-validation.ts';
+import { readText } from '../../support/source-files.ts';
 
 interface Operation {
   operationId: string;

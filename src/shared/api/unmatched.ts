@@ -1,5 +1,5 @@
-import { MendgateError } from '../../common/errors.ts';
-import type { Route } from './registry.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 
 function matchesPath(pattern: string, path: string): boolean {
   const expected = pattern.split('/');

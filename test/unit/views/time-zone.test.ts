@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { localizeTimes } from '../../../../src/views/common/time-zone.ts';
+import { localizeTimes } from '../../../src/views/common/time-zone.ts';
 
 const reference = '2026-07-01T08:00:00.000Z';
 

@@ -1,7 +1,7 @@
-import { errorDescriptions } from '../api/common.ts';
-import type { Route } from '../api/routes/registry.ts';
-import { listRouteErrors } from '../api/routes/route.ts';
-import { type ErrorCode, errorCodes } from '../common/errors.ts';
+import { errorDescriptions } from '../../contracts/api/common.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
+import { listRouteErrors } from '../../contracts/api/routes/route.ts';
+import { type ErrorCode, errorCodes } from '../../contracts/common/errors.ts';
 import { toJsonSchema } from './schemas.ts';
 
 const allCodes = Object.keys(errorCodes) as ErrorCode[];

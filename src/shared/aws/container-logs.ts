@@ -1,6 +1,6 @@
 // Where and how Container Insights stores the logs of pods, in its classic form and with OpenTelemetry (OTel).
 import * as z from 'zod';
-import { tryParseJson } from '../common/json.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
 
 /**
  * Lists the log groups that can have the logs of a cluster's pods: the classic one, and that of OTel.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CredentialMask } from '../../../../src/shared/common/credential-mask.ts';
+import { CredentialMask } from '../../../src/shared/common/credential-mask.ts';
 
 const secret = 'correct hörse<&>/"staple%41';
 const base64 = (text: string) => Buffer.from(text).toString('base64');

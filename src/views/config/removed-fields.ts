@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { formatIssues } from '../common/errors.ts';
+import { formatIssues } from '../../contracts/common/errors.ts';
 
 /** What a user does instead of setting each field that an earlier release had, by `SETTING.FIELD`. */
 const replacements: Readonly<Record<string, string>> = {

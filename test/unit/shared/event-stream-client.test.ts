@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseStreamEvent, type StreamEvent } from '../../../../src/contracts/incidents/event-stream.ts';
-import { type ConnectionState, connectEventStream } from '../../../../src/shared/incidents/event-stream-client.ts';
+import { parseStreamEvent, type StreamEvent } from '../../../src/contracts/incidents/event-stream.ts';
+import { type ConnectionState, connectEventStream } from '../../../src/shared/incidents/event-stream-client.ts';
 
 const frame: StreamEvent = {
   tenant: 'default',

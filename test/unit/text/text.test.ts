@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { normalizeLine, normalizeText } from '../../../../src/text/text.ts';
+import { normalizeLine, normalizeText } from '../../../src/text/text.ts';
 
 const text = fc.oneof(
   fc.string({ maxLength: 40 }),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseImage } from '../../../../src/shared/kubernetes/image.ts';
+import { parseImage } from '../../../src/shared/kubernetes/image.ts';
 
 test.each([
   ['cart:1', { name: 'cart', tag: '1', registry: 'docker.io', folder: '', baseName: 'cart' }],

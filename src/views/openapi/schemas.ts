@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { namedSchemas } from '../common/schema-names.ts';
+import { namedSchemas } from '../../contracts/common/schema-names.ts';
 
 /** A JSON Schema (draft 2020-12). */
 export type JsonSchema = { [key: string]: unknown };

@@ -1,4 +1,4 @@
-import { MendgateError } from '../common/errors.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 
 /**
  * The format in which this release stores a data directory, a backup or a table. Increment it whenever stored data must

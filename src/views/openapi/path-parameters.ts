@@ -1,12 +1,12 @@
 import * as z from 'zod';
-import { AlertSource } from '../alerts/alert.ts';
-import { Webhook } from '../alerts/webhook.ts';
-import { SettingName } from '../config/settings.ts';
-import { Name } from '../connectors/credential.ts';
-import { Repository } from '../gitops/repository.ts';
-import { Runbook } from '../runbooks/runbook.ts';
-import { Project } from '../tenancy/project.ts';
-import { Tenant } from '../tenancy/tenant.ts';
+import { AlertSource } from '../../contracts/alerts/alert.ts';
+import { Webhook } from '../../contracts/alerts/webhook.ts';
+import { SettingName } from '../../contracts/config/settings.ts';
+import { Name } from '../../contracts/connectors/credential.ts';
+import { Repository } from '../../contracts/gitops/repository.ts';
+import { Runbook } from '../../contracts/runbooks/runbook.ts';
+import { Project } from '../../contracts/tenancy/project.ts';
+import { Tenant } from '../../contracts/tenancy/tenant.ts';
 
 const id = z.string().min(1);
 

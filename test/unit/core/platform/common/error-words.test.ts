@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
-import { redactText } from '../../../../src/core/platform/common/redaction.ts';
+import { createEvidenceRedactor } from '../../../../../src/core/platform/common/evidence-redactor.ts';
+import { redactText } from '../../../../../src/core/platform/common/redaction.ts';
 
 // Both entry points must leave error messages intact.
 const redactors = { text: redactText, evidence: (text: string) => createEvidenceRedactor().text(text) };

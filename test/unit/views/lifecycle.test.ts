@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
-import { schemas } from '../../../../src/core/platform/store/schemas.ts';
-import { getPlanLabel } from '../../../../src/views/incidents/lifecycle.ts';
-import { watchTransitions } from '../../../support/server/transitions.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
+import { schemas } from '../../../src/core/platform/store/schemas.ts';
+import { getPlanLabel } from '../../../src/views/incidents/lifecycle.ts';
+import { watchTransitions } from '../../support/server/transitions.ts';
 
 test.each([
   ['verifying', 'pending', undefined, 'verifying'],

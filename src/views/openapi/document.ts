@@ -1,6 +1,6 @@
-import type { Route } from '../api/routes/registry.ts';
-import type { OpenApi } from '../api/system.ts';
-import { EventName } from '../incidents/audit-log.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
+import type { OpenApi } from '../../contracts/api/system.ts';
+import { EventName } from '../../contracts/incidents/audit-log.ts';
 import { buildSharedResponses, problemExamples } from './errors.ts';
 import { toOpenApiOperation, toOpenApiPath } from './operation.ts';
 import { buildComponentSchemas } from './schemas.ts';

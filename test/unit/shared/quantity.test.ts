@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseQuantity, quantityToNumber } from '../../../../src/shared/kubernetes/quantity.ts';
+import { parseQuantity, quantityToNumber } from '../../../src/shared/kubernetes/quantity.ts';
 
 const bytes = (value: number | bigint): bigint => BigInt(value) * 1_000_000_000n;
 

@@ -1,7 +1,7 @@
 import { ChangeList } from '../../contracts/api/changes.ts';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
-import { describeGaps } from '../changes/history.ts';
-import { buildChangeReport, toChangeView } from '../changes/report.ts';
+import { describeGaps } from './history.ts';
+import { buildChangeReport, toChangeView } from './report.ts';
 
 /** Converts a list for display. `maxLength` limits the characters of JSON that its changes take. */
 export const toChangeReport = ({ to, items, gaps }: ChangeList, maxLength = Infinity): ChangeReport =>

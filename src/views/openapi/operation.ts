@@ -1,6 +1,6 @@
-import { Bytes } from '../api/common.ts';
-import type { Route } from '../api/routes/registry.ts';
-import { isAbbreviatedParam } from '../api/routes/route.ts';
+import { Bytes } from '../../contracts/api/common.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
+import { isAbbreviatedParam } from '../../contracts/api/routes/route.ts';
 import { buildErrorResponses, findErrorResponse } from './errors.ts';
 import { describePathParameter } from './path-parameters.ts';
 import { type JsonSchema, toJsonSchema } from './schemas.ts';
