@@ -61,6 +61,7 @@ function findCut(text: string, start: number, end: number, room: number): number
   if (end - start <= step) return end;
   const ahead = text.slice(start, Math.min(end, start + room));
   const near = ahead.slice(0, step);
+  if (start + ahead.length === end && /^[!-~]+$/.test(ahead)) return end;
   const words = /^.*\s/s.exec(near) ?? /^[!-~]*\s/.exec(ahead) ?? /^.*[,;&/]/s.exec(near);
   if (words) return start + words[0].length;
   return start + step - (near.isWellFormed() ? 0 : 1);
@@ -152,5 +153,5 @@ function joinPieces(text: string, spans: readonly Span[]): string {
   const parts = spans.map(([start, end]) => text.slice(start, end).trim());
   const before = spans[0]?.[0] === 0 ? [] : [''];
   const after = spans.at(-1)?.[1] === text.length ? [] : [''];
-  return [...before, ...parts, ...after].join(gap).trim().toWellFormed();
+  return [...before, ...parts, ...after].join(gap).replaceAll('… …', '…').trim().toWellFormed();
 }

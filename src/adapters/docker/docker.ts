@@ -10,6 +10,7 @@ import { parseJson } from '../../contracts/common/json.ts';
 import type { ContainerMetrics, ContainerState } from '../../contracts/probes/observations.ts';
 import type { ContainerReader, Docker } from '../../core/platform/ports/probes.ts';
 import { readWithinLimit } from '../../shared/common/streams.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 
 type Call = <T>(send: (client: Dockerode, options: { abortSignal: AbortSignal }) => Promise<T>) => Promise<T>;
 
@@ -165,7 +166,7 @@ function translateError({ statusCode, message }: Error & { statusCode?: number }
   // Docker answers 500 for definite failures too, such as a port that is in use.
   return new MendgateError(
     statusCode === 403 ? 'Forbidden' : 'Unprocessable',
-    `Docker refused the request: ${message.trim().slice(0, 500)}`,
+    `Docker refused the request: ${shortenAround(message.trim(), 500)}`,
     'Check the log of the Docker daemon and the rules of any socket proxy.',
   );
 }

@@ -5,7 +5,7 @@ import { JsonMeter } from '../../contracts/common/json.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { CredentialMask } from '../../shared/common/credential-mask.ts';
 import { readWithinLimit } from '../../shared/common/streams.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { download } from '../shared/download.ts';
 import { sendRequest } from '../shared/outbound.ts';
 
@@ -107,7 +107,7 @@ export function createRequestWrappers(url: string, token: string) {
     const known = [error, (error as Error).cause].find((cause) => cause instanceof MendgateError);
     const status = ErrorStatus.safeParse(error).data?.status;
     const [code, hint] = known ? [known.code, known.hint] : classify(status, message);
-    const text = `${url}: ${truncateText(message, 300) || `HTTP ${status}`}`;
+    const text = `${url}: ${shortenAround(message, 300) || `HTTP ${status}`}`;
     // Octokit reports a network error as status 500 without a response.
     const hasResponse = status !== undefined && (status !== 500 || (error as { response?: unknown }).response);
     return code === 'Unavailable' && !hasResponse

@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import type { HttpResponse } from './request.ts';
 import { parseStatus } from './response.ts';
 
@@ -55,7 +56,7 @@ export async function explainPatchFailure(
     results = applyPatch(structuredClone(object), structuredClone([...ops]));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    return new MendgateError('Unprocessable', `patch ${resource}: ${reason.slice(0, 300)}`, hint);
+    return new MendgateError('Unprocessable', `patch ${resource}: ${shortenAround(reason, 300)}`, hint);
   }
   const failedIndex = ops.findIndex((op, index) => {
     const result = results[index];

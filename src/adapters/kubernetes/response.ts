@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tryParseJson } from '../../contracts/common/json.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import type { CallerInfo } from './connection.ts';
 import type { HttpResponse } from './request.ts';
 
@@ -38,7 +39,7 @@ export function getStatusMessage(status: Status | undefined, response: HttpRespo
   const start = message.indexOf('"{');
   const end = message.lastIndexOf('}"');
   if (start >= 0 && end > start) message = `${message.slice(0, start)}(the object)${message.slice(end + 2)}`;
-  return message.length > 1000 ? `${message.slice(0, 1000)}…` : message;
+  return shortenAround(message, 1000);
 }
 
 /**

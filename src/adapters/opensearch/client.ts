@@ -2,6 +2,7 @@ import { Client, errors } from '@opensearch-project/opensearch';
 import { AwsSigv4Signer } from '@opensearch-project/opensearch/aws-v3';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 
 /** The SigV4 scope of an endpoint. The service is `aoss` for a Serverless collection and `es` for a managed domain. */
 export interface OpenSearchSigning {
@@ -56,7 +57,7 @@ const retryHint = 'Try again. An idle Serverless collection takes up to 30 secon
 /** Returns `Unprocessable` for a vector of the wrong size, `Internal` for other bad requests, else `Unavailable`. */
 export function toOpenSearchError(status: number, cause: z.infer<typeof ErrorCause>): MendgateError {
   const reason = cause.root_cause?.[0]?.reason ?? cause.reason ?? '';
-  const message = `OpenSearch returned ${status} ${cause.type}: ${reason.slice(0, 300)}`;
+  const message = `OpenSearch returned ${status} ${cause.type}: ${shortenAround(reason, 300)}`;
   if (status === 400 && /dimension/i.test(reason))
     return new MendgateError('Unprocessable', message, 'All vectors of one embedding model must have the same size.');
   if (status === 400)

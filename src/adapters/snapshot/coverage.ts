@@ -1,5 +1,6 @@
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import { decodeText } from '../../text/decode.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { findKindByFileName } from './kinds.ts';
 import type { ObjectGroup } from './parser.ts';
 
@@ -111,7 +112,7 @@ export function parseCollectionErrors(path: string, bytes: Uint8Array): Collecti
   if (typeof document !== 'object' || document === null) return [];
   return Object.entries(document).flatMap(([key, message]) => {
     if (typeof message !== 'string' || message === '') return [];
-    const reason = /forbidden/i.test(message) ? 'forbidden' : `collection failed: ${message.slice(0, 200)}`;
+    const reason = /forbidden/i.test(message) ? 'forbidden' : `collection failed: ${shortenAround(message, 200)}`;
     return [{ kind, ...(!Array.isArray(document) && key !== '' && { namespace: key }), reason }];
   });
 }

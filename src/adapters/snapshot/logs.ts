@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { decodeLeniently } from '../../text/decode.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { compileTrustedPattern } from '../../text/text.ts';
 import { describeReadError, type SnapshotFile } from './files.ts';
 
@@ -161,7 +162,7 @@ function parseDumpedLog(log: string, { namespace, pod, container }: LogRequest):
   if (failed === null) return log;
   const reason = failed[1] ?? '';
   if (/is waiting to start|previous terminated container/.test(reason)) return undefined;
-  throw unavailableError(`logs of pod/${namespace}/${pod} ${container}: ${reason.slice(0, 300)}`);
+  throw unavailableError(`logs of pod/${namespace}/${pod} ${container}: ${shortenAround(reason, 300)}`);
 }
 
 /** Reads the last lines of a log, as far as they are in its last megabyte or `maxBytes`. */

@@ -3,7 +3,8 @@ import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
 import type { Question } from '../../contracts/llm/question.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
-import { sanitizeLine, truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { sanitizeLine } from '../../text/text.ts';
 import { formatCitation } from '../../views/knowledge/citation.ts';
 import { describeSuccesses } from '../../views/learning/format.ts';
 import { formatUserFix } from '../../views/learning/user-fix.ts';
@@ -13,7 +14,7 @@ import { formatSection, getFormatOptions } from './screen.ts';
 const section = (label: string, texts: readonly string[]): string[] =>
   formatSection(label, texts.map(sanitizeLine), getFormatOptions());
 
-const formatSource = ({ id, from, message }: EvidenceLine): string => `[${id}] ${from}: ${truncateText(message, 160)}`;
+const formatSource = ({ id, from, message }: EvidenceLine): string => `[${id}] ${from}: ${shortenAround(message, 160)}`;
 
 const formatPassage = (citation: Citation): string =>
   `${formatCitation(citation)}${citation.title && citation.title !== citation.document.title ? `: ${citation.title}` : ''}`;

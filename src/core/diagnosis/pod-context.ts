@@ -1,6 +1,7 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { citeQuery, refersTo, toCitedLine } from '../../views/diagnosis/provenance.ts';
 import { isSuspectContainer, listContainers } from '../evidence/cluster/pods/pod-state.ts';
 import { getContainerUsage } from '../evidence/cluster/pods/resources.ts';
@@ -36,7 +37,7 @@ function describeLatestWarning(cluster: ClusterState, pod: Pod): Evidence[] {
     .at(-1);
   if (event === undefined) return [];
   const lastSeen = event.last === undefined ? '' : `, last at ${event.last}`;
-  return [{ from: event.from, message: `${nameEvent(event)}${lastSeen}: ${event.message.slice(0, 300)}` }];
+  return [{ from: event.from, message: `${nameEvent(event)}${lastSeen}: ${shortenAround(event.message, 300)}` }];
 }
 
 const selectContainers = (pod: Pod, analysis: AnalysisResult) => {
@@ -51,7 +52,8 @@ function describeLastLogLine(cluster: ClusterState, pod: Pod, analysis: Analysis
       const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
       const log = cluster.logs(query);
       const line = log.is === 'found' ? log.text.trimEnd().split('\n').at(-1)?.trim() : undefined;
-      if (line) return [{ from: citeQuery({ verb: 'logs', ...query }), message: `last line: ${line.slice(0, 300)}` }];
+      if (line)
+        return [{ from: citeQuery({ verb: 'logs', ...query }), message: `last line: ${shortenAround(line, 300)}` }];
     }
   }
   return [];

@@ -2,6 +2,7 @@ import type * as z from 'zod';
 import type { Condition, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { type Quantity, quantityToNumber } from '../../shared/kubernetes/quantity.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 
 /** Formats bytes as a Kubernetes quantity: Gi if exact or from 10Gi, otherwise rounded to Mi or Ki. */
 export function formatBytes(bytes: number): string {
@@ -26,7 +27,7 @@ export function formatCondition(condition: z.infer<typeof Condition>): string {
   const { type, status, reason, message, lastTransitionTime } = condition;
   const reasonSuffix = reason === undefined || reason === '' ? '' : ` ${reason}`;
   const since = lastTransitionTime ? ` since ${lastTransitionTime}` : '';
-  return `${type}=${status}${reasonSuffix}${since}${message ? `: ${message.slice(0, 300)}` : ''}`;
+  return `${type}=${status}${reasonSuffix}${since}${message ? `: ${shortenAround(message, 300)}` : ''}`;
 }
 
 /** Returns the `kind/namespace/name` key of a target, ignoring its container. */

@@ -4,7 +4,7 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import { listAllSteps } from '../../contracts/remediation/plan.ts';
 import { isFailedCommand, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { createOwnWriteItem } from '../evidence/history/aws/calls.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -179,7 +179,7 @@ export async function recordResult(
     const next: OperationRecord = {
       ...stored.value,
       outcome: result.outcome,
-      message: truncateText(redactText(result.message), maxMessageLength),
+      message: shortenAround(redactText(result.message), maxMessageLength),
       output: { ...stored.value.output, ...result.output, ...(result.notice && { notice: result.notice }) },
       ...(result.outcome !== 'pending' && { completedAt: now }),
     };

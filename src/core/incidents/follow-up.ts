@@ -8,7 +8,7 @@ import {
   type Remediation,
 } from '../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../contracts/remediation/step.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { findFailedWebhook } from '../evidence/cluster/admission/refused-writes.ts';
 import { hasFailedCommand, loadProposalOperations } from '../execution/operation-records.ts';
 import { hasSucceeded } from '../execution/operations.ts';
@@ -58,7 +58,7 @@ export async function planFollowUp(
   if (spent.length === 0 || endings.some(({ is }) => is === 'blocked')) return undefined;
   const attempt = Math.max(...spent.map((ending) => ending.attempt)) + 1;
   if (attempt > (await settings.read(incident.tenant, 'workflow')).value.maxAttempts) return undefined;
-  return { attempt, reason: truncateText(reason, maxReasonLength) };
+  return { attempt, reason: shortenAround(reason, maxReasonLength) };
 }
 
 /** Whether a fix is still failing or its command has failed, and the incident is Mendgate's to fix. */

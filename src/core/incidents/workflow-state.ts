@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { parseJson } from '../../contracts/common/json.ts';
 import { Instant } from '../../contracts/common/time.ts';
 import type { ReasoningNote } from '../../contracts/llm/reasoning.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
 /** Step Functions sets either field to null if the failure has none. */
@@ -25,7 +25,7 @@ export function formatWorkflowError(error: string, cause: string): string {
   } catch {
     // `States.*` and `Lambda.*` errors have a plain-text cause instead of a function's JSON.
   }
-  return message === '' ? error : `${error}: ${truncateText(message, 400)}`;
+  return message === '' ? error : `${error}: ${shortenAround(message, 400)}`;
 }
 
 const failureMessages: Record<ReasoningNote['stage'], string> = {
@@ -38,7 +38,7 @@ const failureMessages: Record<ReasoningNote['stage'], string> = {
 export const buildFailureNote = (stage: ReasoningNote['stage'], reason: string): ReasoningNote => ({
   stage,
   level: 'warning',
-  message: `${failureMessages[stage]}: ${truncateText(redactText(reason), 1000)}`,
+  message: `${failureMessages[stage]}: ${shortenAround(redactText(reason), 1000)}`,
 });
 
 /** Whether a note says that the knowledge base could not be searched at all. */

@@ -19,6 +19,7 @@ import {
   type Verification,
 } from '../../contracts/remediation/verification.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { truncateText } from '../../text/text.ts';
 import { isReportedFix } from '../../views/incidents/fix-report.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
@@ -147,7 +148,7 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
   // The wait for a user to run a suggested plan takes the place of the wait for an approval.
   const ranAt = isSuggested(proposal.plan) ? listUserOperations(attempt)[0]?.startedAt : undefined;
   const observation: Observation = {
-    message: truncateText(redactText(remediation.reason), 1000),
+    message: shortenAround(redactText(remediation.reason), 1000),
     seconds: {
       diagnosis: elapsed(incident.openedAt, remediation.openedAt),
       approval: request === undefined ? 0 : elapsed(request.openedAt, ranAt ?? decision?.at),

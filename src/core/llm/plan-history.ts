@@ -100,7 +100,7 @@ function labelOutput({ plan }: Proposal, { step, direction, output: { ranBy, log
 
 /** Completes a sentence with its reason, if there is one. */
 const explain = (sentence: string, reason: string | false | undefined): string =>
-  addPeriod(reason ? `${sentence}: ${truncateText(reason, maxPartLength)}` : sentence);
+  addPeriod(reason ? `${sentence}: ${shortenAround(reason, maxPartLength)}` : sentence);
 
 /** Says why no step of a plan has run. */
 function describeWait(proposal: Proposal, history: PlanHistory, sendLogs: boolean): string {

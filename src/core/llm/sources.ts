@@ -4,7 +4,7 @@ import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { formatWithDiff } from '../../views/diagnosis/evidence.ts';
 import { formatWithResource } from '../../views/diagnosis/observation.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
@@ -98,7 +98,7 @@ function labelSources(records: readonly Source[], citations: readonly Citation[]
   ].map(({ id, from, message }) => ({
     id,
     from: redactText(from),
-    message: truncateText(redactText(message), maxSourceLength),
+    message: shortenAround(redactText(message), maxSourceLength),
   }));
 }
 

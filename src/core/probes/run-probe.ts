@@ -5,7 +5,8 @@ import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import { CredentialMask } from '../../shared/common/credential-mask.ts';
-import { normalizeLine, sanitizeText, truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { normalizeLine, sanitizeText } from '../../text/text.ts';
 import { classifyError } from '../diagnosis/causes/services/causes.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { toServiceName } from '../platform/common/service-names.ts';
@@ -185,7 +186,7 @@ async function resolveSecrets(prober: Prober, probe: Probe, secrets: Map<string,
 
 function keepLastLines(text: string): string {
   const lines = text.trimEnd().split('\n').slice(-maxOutputLines);
-  return lines.map((line) => truncateText(line, maxLineLength)).join('\n');
+  return lines.map((line) => shortenAround(line, maxLineLength)).join('\n');
 }
 
 async function observe(context: ProbeContext, probe: Probe, timeout: number): Promise<Evaluation> {

@@ -1,6 +1,7 @@
 // Asks a tenant's evidence sources whether they have the metrics by which a fix is verified.
+
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { listStoredSources } from '../platform/access/evidence-sources/stored.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { EvidenceClient } from '../platform/ports/evidence-sources.ts';
@@ -31,7 +32,7 @@ export async function listSourceMetrics(
           (error) => ({
             ...known,
             locations: [],
-            error: truncateText(redactText(toMendgateError(error).message), 300),
+            error: shortenAround(redactText(toMendgateError(error).message), 300),
           }),
         ) ?? []
       );

@@ -3,7 +3,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
-import { addPeriod, toSentence, truncateText } from '../../text/text.ts';
+import { shortenAround } from '../../text/excerpt.ts';
+import { addPeriod, toSentence } from '../../text/text.ts';
 import { acceptAuthorizations } from '../execution/acceptance.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
@@ -70,7 +71,7 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
         keys.verification(tenant, incident, proposal.id),
       );
       const summary = `${verification?.value.verdict === 'worse' ? 'The fix made things worse. ' : ''}Only a user can undo it.`;
-      const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
+      const cause = shortenAround(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
       const confirmation = {
         ...result.confirmation,
         message: `${summary} ${toSentence(cause)}`,
@@ -84,7 +85,7 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
   if (result.branch === 'interrupted')
     return commit<Output>(store, { tenant, incident }, async () => {
       const latest = await loadRemediationContext(store, input);
-      const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
+      const cause = shortenAround(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
       const chatMessage = `Roll back the change? The rollback is paused, because ${result.lapse.message}.`;
       const question = { ...askToRollBack(`${chatMessage} ${toSentence(cause)}`), chatMessage };
       return {

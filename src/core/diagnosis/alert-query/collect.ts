@@ -12,6 +12,7 @@ import {
   toMillis,
 } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { truncateText } from '../../../text/text.ts';
 import { getUpperMedian } from '../../platform/common/median.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
@@ -127,7 +128,7 @@ export async function collectAlertQuery(context: QueryContext, record: AlertReco
 /** Formats a source's error with its remedy. */
 export function describeFailure(source: string, error: unknown): string {
   const { message, hint } = toMendgateError(error);
-  return truncateText(redactText(`${source}: ${message}. ${hint}`), 600);
+  return shortenAround(redactText(`${source}: ${message}. ${hint}`), 600);
 }
 
 /** Of several sources, alternatives or child alarms, the best is one that shows why the alert fired. */

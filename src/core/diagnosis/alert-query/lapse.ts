@@ -1,8 +1,10 @@
 // An alert also resolves when its monitoring system stops, so its own query is asked whether the problem is over.
+
 import type { AlertQueryResult } from '../../../contracts/alerts/query.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { compareByTime, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { truncateText } from '../../../text/text.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
@@ -63,7 +65,7 @@ async function findObjection(context: QueryContext, { record, result }: Violatio
     const isAwaited = !result.rule.isObjectStatus && secondsBetween(resolvedAt, context.at) < noDataSeconds;
     return state.is === 'empty' && isAwaited ? `${name} returns no data from ${result.source}` : undefined;
   } catch (error) {
-    const reason = truncateText(redactText(toMendgateError(error).message), 200);
+    const reason = shortenAround(redactText(toMendgateError(error).message), 200);
     return `${name} cannot be read from ${result.source} (${reason})`;
   }
 }

@@ -4,7 +4,7 @@ import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/ev
 import { rethrowPostponed, toMendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import { normalizeLine } from '../../../text/text.ts';
-import { cutAroundReason } from '../../evidence/logs/quote.ts';
+import { shortenError } from '../../evidence/logs/quote.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
 
@@ -59,11 +59,7 @@ function sanitizeMessage(message: string): string {
     message.length > limits.messageLength ? message.replace(stackFrame, '').replace(pythonFrame, '') : message;
   // The end is kept only if the whole text can be redacted. The fields of a JSON record can still be read without its end.
   if (text.length > limits.traceLength || (text === message && text.includes('{"'))) return sanitize(text);
-  return cutAroundReason(
-    normalizeLine(maskText(text), limits.traceLength),
-    limits.messageLength,
-    text === message ? 'start' : 'end',
-  );
+  return shortenError(normalizeLine(maskText(text), limits.traceLength), limits.messageLength);
 }
 
 /**

@@ -4,6 +4,7 @@ import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import { changeCause, type ReleasePart, toBlamedField } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, restOfRelease, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { formatFieldName, formatFieldPath } from '../../../views/changes/change.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
@@ -108,7 +109,7 @@ function findStopReason(cluster: ClusterState, { target, at, fields }: Differenc
     .filter((other) => Math.abs(secondsBetween(other.at, at)) <= annotationSeconds)
     .filter((other) => !other.fields.some(({ path }) => formatFieldPath(path).startsWith('spec.template.spec')));
   const reason = nearby.flatMap((other) => other.fields).findLast(({ path }) => path.at(-1) === changeCause)?.after;
-  return typeof reason === 'string' ? reason.slice(0, 300) : undefined;
+  return typeof reason === 'string' ? shortenAround(reason, 300) : undefined;
 }
 
 /** Lists the objects whose reason was set neither with a release nor since. Only a recorded change has an author and shows that. */

@@ -1,7 +1,7 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { TrackedProblem } from '../../../contracts/changes/detection.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { truncateText } from '../../../text/text.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -94,5 +94,5 @@ const buildFiringAlert = (cluster: string, tracked: TrackedProblem, { message, i
   ...buildResolvedAlert(cluster, tracked),
   status: 'firing',
   severity: isOutage ? 'high' : 'medium',
-  description: truncateText(redactText(message), 500),
+  description: shortenAround(redactText(message), 500),
 });

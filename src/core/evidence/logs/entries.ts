@@ -152,9 +152,11 @@ export const maxMessageChars = 300;
 export function summarizeEntry({ line, exception }: LogEntry): string {
   // The other fields of a structured line can push its message and its error past the limit.
   const first = line.length > maxMessageChars ? unwrapJsonRecord(line.trim(), maxMessageChars) : line.trim();
-  if (exception === undefined || first.includes(exception)) return shortenQuote(first, maxMessageChars, 'start');
-  const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
-  return prefix + shortenQuote(exception, maxMessageChars - prefix.length, 'start');
+  if (exception === undefined || first.includes(exception)) return shortenQuote(first, maxMessageChars);
+  const prefix = first.endsWith(pythonTraceback)
+    ? ''
+    : `${shortenQuote(first, maxMessageChars / 3).replace(/ …$/, '')} … `;
+  return prefix + shortenQuote(exception, maxMessageChars - prefix.length);
 }
 
 const monitoringPath =

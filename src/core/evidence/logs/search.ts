@@ -1,4 +1,5 @@
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { citeQuery, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { ageSeconds, buildLogQueries, listContainers } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
@@ -85,7 +86,7 @@ export function findRecentLogLines(
     const startedAt = entries.length < minUndatedOccurrences ? status?.state?.running?.startedAt : undefined;
     return entries
       .filter(({ at }) => (ageSeconds(at ?? startedAt, cluster.at) ?? 0) <= recentSeconds)
-      .map(({ line }) => ({ from: citeQuery({ verb: 'logs', ...query }), message: line.trim().slice(0, 300) }));
+      .map(({ line }) => ({ from: citeQuery({ verb: 'logs', ...query }), message: shortenAround(line.trim(), 300) }));
   });
   const line = matches.at(-1);
   return line === undefined ? undefined : { count: matches.length, line };

@@ -1,7 +1,7 @@
 import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '../../../contracts/common/time.ts';
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { citeObject, type Provenance } from '../../../views/diagnosis/provenance.ts';
-import { cutAroundReason } from '../logs/quote.ts';
+import { shortenError } from '../logs/quote.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { compareStrings } from './cluster-state.ts';
 import { memoizeByObject } from './list-cache.ts';
@@ -135,7 +135,7 @@ export function normalizeEvent(event: KubeEvent): NormalizedEvent {
 const maxMessageLength = 500;
 
 /** Shortens the message of an event or a status. */
-export const shortenMessage = (message: string): string => cutAroundReason(message, maxMessageLength);
+export const shortenMessage = (message: string): string => shortenError(message, maxMessageLength);
 
 /** Names an event by its reason and how often it was reported, as in `Unhealthy (12 times)`. */
 export const nameEvent = ({ reason, count }: Pick<NormalizedEvent, 'reason' | 'count'>): string =>

@@ -1,11 +1,13 @@
 // Counts a workload's requests as a verification would, so that a team can check its queries before it relies on them.
+
 import { sum } from 'simple-statistics';
 import type { PreviewRequestsRequest } from '../../../contracts/api/diagnoses.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { CounterPreview, RequestPreview } from '../../../contracts/probes/request-queries.ts';
-import { addPeriod, truncateText } from '../../../text/text.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
+import { addPeriod } from '../../../text/text.ts';
 import { createStateReader, type StateReader } from '../../diagnosis/collect/state-reader.ts';
 import { openWithSources } from '../../platform/access/evidence-sources/attach.ts';
 import { assertTenantCluster, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
@@ -102,7 +104,7 @@ async function getOnlyCluster(ports: PreviewPorts, tenant: string): Promise<stri
 function describeFailure(error: unknown): string {
   const { message, hint, extra } = toMendgateError(error);
   if (extra.evidenceSource === undefined) throw error;
-  const reason = addPeriod(truncateText(redactText(message), 500));
+  const reason = addPeriod(shortenAround(redactText(message), 500));
   return `Source ${extra.evidenceSource} cannot count the requests: ${reason} ${redactText(hint)}`;
 }
 

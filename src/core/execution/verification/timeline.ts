@@ -1,7 +1,8 @@
 // The measurements of one indicator: how they are recorded, selected and kept within a size.
+
 import { sum } from 'simple-statistics';
 import type { Measurement } from '../../../contracts/remediation/verification.ts';
-import { truncateText } from '../../../text/text.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import type { Count } from './significance.ts';
 
 type Timeline = readonly Measurement[];
@@ -141,7 +142,7 @@ const trim = ({ from, to, is, value, total, message }: Measurement, messageLengt
   is,
   ...(value !== undefined && { value: Number(value.toPrecision(4)) }),
   ...(total !== undefined && { total: roundTime(total) }),
-  ...(messageLength > 0 && message !== undefined && { message: truncateText(message, messageLength) }),
+  ...(messageLength > 0 && message !== undefined && { message: shortenAround(message, messageLength) }),
 });
 
 /** Rounds a time to milliseconds. */

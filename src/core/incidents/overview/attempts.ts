@@ -12,7 +12,8 @@ import {
 } from '../../../contracts/remediation/remediation.ts';
 import { findRunner, isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { getRollbackId, hasFixFailed } from '../../../contracts/remediation/verification.ts';
-import { capitalize, toSentence, truncateText } from '../../../text/text.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
+import { capitalize, toSentence } from '../../../text/text.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
 import { describeRunners } from '../../../views/decision/runners.ts';
 import { describeStopRequest } from '../../../views/incidents/control.ts';
@@ -104,7 +105,7 @@ type Sentences = (string | false | undefined)[];
 
 /** Returns a record's own message as a sentence. It can quote logs and command output. */
 const quote = ({ facts }: Attempt, message: string | undefined): string | undefined =>
-  facts.canQuote && message ? toSentence(truncateText(message, maxDetailLength)) : undefined;
+  facts.canQuote && message ? toSentence(shortenAround(message, maxDetailLength)) : undefined;
 
 const formatResult = (verdict: keyof typeof verdictLabels): string => `Result: ${verdictLabels[verdict].name}.`;
 
@@ -260,7 +261,7 @@ function describeRollback({ facts, proposal, remediation }: Attempt): string | u
   const rollback = verifications.get(fix === proposal.id ? getRollbackId(fix) : proposal.id);
   if (rollback === undefined || (rollback.verdict === 'pending' && remediation?.status === 'verifying'))
     return undefined;
-  const message = truncateText(rollback.message, maxDetailLength);
+  const message = shortenAround(rollback.message, maxDetailLength);
   return describeRollbackResult({ ...rollback, message }, verifications.get(fix), canQuote);
 }
 

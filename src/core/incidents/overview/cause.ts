@@ -12,7 +12,7 @@ import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts'
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
-import { shortenWrappedError } from '../../evidence/logs/quote.ts';
+import { shortenQuote } from '../../evidence/logs/quote.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import type { OverviewFacts } from './facts.ts';
 
@@ -28,12 +28,12 @@ const roundTimes = (text: string): string =>
   text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
 
 /** Shortens a quoted text for an overview. */
-export const excerpt = (text: string): string => shortenWrappedError(roundTimes(text), maxQuoteLength);
+export const excerpt = (text: string): string => shortenQuote(roundTimes(text), maxQuoteLength);
 
 /** Removes the timestamp of a log line. A line that was summarized is not cut again, which could remove its reason. */
 export function excerptLog(line: string): string {
   const text = unwrapJsonRecord(line, maxQuoteLength).replace(logHeader, '');
-  return shortenWrappedError(roundTimes(text), maxMessageChars);
+  return shortenQuote(roundTimes(text), maxMessageChars);
 }
 
 /** What decides how a finding is worded. */

@@ -5,7 +5,8 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import { awaitsOtherFault, isFailedCommand } from '../../../contracts/remediation/remediation.ts';
-import { quoteShellWord, toSentence, truncateText } from '../../../text/text.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
+import { quoteShellWord, toSentence } from '../../../text/text.ts';
 import { summarizeChanges } from '../../../views/changes/sentence.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
 import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
@@ -193,7 +194,7 @@ export function describeFindings({
     ruledOut,
     notChecked: [
       ...(diagnosis?.missingSignals ?? []),
-      ...gaps.slice(0, maxGaps).map((gap) => truncateText(describeGap(gap), 300)),
+      ...gaps.slice(0, maxGaps).map((gap) => shortenAround(describeGap(gap), 300)),
       ...(gaps.length > maxGaps ? [`${gaps.length - maxGaps} more evidence gaps.`] : []),
       ...changeGaps.slice(0, maxGaps).map((gap) => `Changes may be missing: ${gap}`),
     ],

@@ -4,6 +4,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { truncateText } from '../../../text/text.ts';
 import { formatFieldPath } from '../../../views/changes/change.ts';
 import { diffObjects } from '../../evidence/changes/diff.ts';
@@ -83,7 +84,7 @@ function takeLines(lines: readonly string[], maxLength: number, width = maxLineL
   const kept: string[] = [];
   let length = 0;
   for (const line of lines) {
-    const text = truncateText(line, width);
+    const text = shortenAround(line, width);
     length += text.length + 1;
     if (length > maxLength) break;
     kept.push(text);

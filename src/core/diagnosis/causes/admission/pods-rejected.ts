@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { listAllContainers } from '../../../actions/workloads/workload.ts';
 import { parseAdmissionError } from '../../../evidence/cluster/admission/rejection-messages.ts';
 import {
@@ -104,5 +105,7 @@ function summarizeRequiredFields(detail: string): string {
   const fields = [...detail.matchAll(/must set securityContext\.([\w.]{1,60}(?:=\S{1,60}| to "\w{1,40}"))/g)].map(
     ([, field = '']) => field.replace(/ to /, '=').replace(/\)?[;,]?$/, ''),
   );
-  return fields.length > 0 ? [...new Set(fields)].map((field) => `\`${field}\``).join(', ') : detail.slice(0, 400);
+  return fields.length > 0
+    ? [...new Set(fields)].map((field) => `\`${field}\``).join(', ')
+    : shortenAround(detail, 400);
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { formatQuotaShortage, parseQuotaShortages } from '../../../evidence/cluster/admission/rejection-messages.ts';
@@ -47,7 +48,7 @@ export const quotaTooSmall = defineCause({
         { from: citeObject(quota), message: reason },
         ...rejected.slice(0, 3).map(({ view, rejection: { message } }) => ({
           from: citeObject(view),
-          message: `pod creation failed: ${message.slice(0, 300)}`,
+          message: `pod creation failed: ${shortenAround(message, 300)}`,
         })),
       ],
       facts: { resources },

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { type AdmissionWebhook, WebhookConfiguration } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listBlockedWrites } from '../../../evidence/cluster/admission/refused-writes.ts';
@@ -48,7 +49,7 @@ export const webhookCallFailed = defineCause({
       evidence: [toRejectionEvidence(rejection)],
       facts: { webhook: name },
       recommendations: [
-        { id: 'webhook.set-policy', message: `Restore the backend of webhook ${name}: ${detail.slice(0, 300)}` },
+        { id: 'webhook.set-policy', message: `Restore the backend of webhook ${name}: ${shortenAround(detail, 300)}` },
       ],
       causedBy: findWebhookConfigurations(cluster, name),
       groupKey: name,
@@ -145,11 +146,11 @@ export const webhookUnreachable = defineCause({
             .slice(0, 3)
             .map(({ view, rejection: { message } }) => ({
               from: citeObject(view),
-              message: `pod creation failed: ${message.slice(0, 300)}`,
+              message: `pod creation failed: ${shortenAround(message, 300)}`,
             })),
           ...blocked.map(({ plan, message }) => ({
             from: { label: `plan "${plan}"` },
-            message: message.slice(0, 400),
+            message: shortenAround(message, 400),
           })),
         ],
         facts: { webhook: webhook.name },

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CronJob } from '../../../../contracts/kubernetes/workloads.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
@@ -56,7 +57,7 @@ export const cronMissed = defineCause({
         { from: citeObject(candidate), message: cause.message },
         ...(event === undefined
           ? []
-          : [{ from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` }]),
+          : [{ from: event.from, message: `${event.reason}: ${shortenAround(event.message, 300)}` }]),
       ],
       facts: { reason: cause.reason, schedule: cron.spec.schedule, timeZone: cron.spec.timeZone ?? null },
       recommendations: [{ id: 'job.set-fields', message: cause.recommendation }],

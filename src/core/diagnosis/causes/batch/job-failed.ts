@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Job } from '../../../../contracts/kubernetes/workloads.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { findFailedRun } from '../../../evidence/cluster/batch/runs.ts';
@@ -84,7 +85,7 @@ export const jobFailed = defineCause({
     return createFinding({
       view: candidate,
       confidence: 'likely',
-      evidence: [{ from: citeObject(run.job), message: `Failed: ${run.reason} ${run.message.slice(0, 300)}` }],
+      evidence: [{ from: citeObject(run.job), message: `Failed: ${run.reason} ${shortenAround(run.message, 300)}` }],
       facts: { reason: run.reason },
       recommendations: [
         {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { getRegistry } from '../../../../shared/kubernetes/image.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { findUnhealthyHostBackend } from '../../../evidence/cluster/network/routes.ts';
@@ -240,7 +241,7 @@ function defineRuleCause(rule: Rule): Cause {
             ? undefined
             : podEvents.events.findLast((event) => /PullSecret/.test(event.reason));
         if (secretEvent !== undefined)
-          evidence.push({ from: secretEvent.from, message: secretEvent.message.slice(0, 300) });
+          evidence.push({ from: secretEvent.from, message: shortenAround(secretEvent.message, 300) });
       }
       if (affected.length > 1)
         evidence.push({ from: citeObject(first.pod), message: `${affected.length} pods are waiting for this image` });

@@ -1,4 +1,5 @@
 import { getRepository } from '../../../../shared/kubernetes/image.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -112,7 +113,7 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
   const evidence = [
     {
       from: citeObject(podContainer.pod),
-      message: `container ${podContainer.spec.name} ${reason}: ${message.slice(0, 400) || image}`,
+      message: `container ${podContainer.spec.name} ${reason}: ${shortenAround(message, 400) || image}`,
     },
   ];
   const statusError = known === 'from-message' ? classifyPullError(message) : known;

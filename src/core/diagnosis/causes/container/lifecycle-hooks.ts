@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -35,7 +36,7 @@ export const postStartHookFailed = defineCause({
       if (reason === 'PostStartHookError')
         evidence.push({
           from: citeObject(podContainer.pod),
-          message: `container ${name} ${reason}: ${message.slice(0, 300)}`,
+          message: `container ${name} ${reason}: ${shortenAround(message, 300)}`,
         });
       const found = getObjectEvents(cluster, podContainer.pod);
       if (found.is === 'unknown' && evidence.length === 0) return found;
@@ -108,7 +109,7 @@ export const preStopHookFailed = defineCause({
       confidence: 'possible',
       evidence: events.slice(0, 3).map(({ metadata, involvedObject, message = '' }) => ({
         from: citeObject({ kind: 'Event', metadata }),
-        message: `FailedPreStopHook of ${involvedObject?.name}: ${message.slice(0, 300)}`,
+        message: `FailedPreStopHook of ${involvedObject?.name}: ${shortenAround(message, 300)}`,
       })),
       facts: {},
       recommendations: [

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { parseQuantity } from '../../../../shared/kubernetes/quantity.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { formatCount } from '../../../../text/text.ts';
 import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
@@ -168,7 +169,7 @@ const compareBySeverity = (a: OomKill, b: OomKill): number =>
 function describeKill({ spec, status: { restartCount }, termination, limit }: OomKill): string {
   const { reason, exitCode, finishedAt, message } = termination;
   if (restartCount === 0 && finishedAt === undefined && message !== '')
-    return `container ${spec.name} cannot start with a limit of ${limit}: ${reason}: ${message.slice(0, 300)}`;
+    return `container ${spec.name} cannot start with a limit of ${limit}: ${reason}: ${shortenAround(message, 300)}`;
   const end = reason === 'OOMKilled' ? 'was OOMKilled' : `ended with ${reason} (exit code ${exitCode})`;
   const time = finishedAt === undefined ? '' : ` at ${finishedAt}`;
   return `container ${spec.name} ${end}${time} with a limit of ${limit}, and has had ${formatCount(restartCount, 'restart')}`;

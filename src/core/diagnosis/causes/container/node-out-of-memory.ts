@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findConsumerAmong } from '../../../evidence/cluster/nodes/evictions.ts';
 import {
@@ -126,5 +127,5 @@ function findNodeOomEvent(cluster: ClusterState, pod: Pod, { finishedAt }: Termi
       secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -clockSkewSeconds &&
       secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -clockSkewSeconds,
   );
-  return event && { from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` };
+  return event && { from: event.from, message: `${event.reason}: ${shortenAround(event.message, 300)}` };
 }

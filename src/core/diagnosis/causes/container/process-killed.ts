@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -52,7 +53,7 @@ export const processKilled = defineCause({
         pods: [pod],
         confidence: 'possible',
         evidence: [
-          { from, message: `logged ${kills?.length} times: ${last.line.slice(0, 300)}` },
+          { from, message: `logged ${kills?.length} times: ${shortenAround(last.line, 300)}` },
           { from: citeObject(pod), message: `container ${spec.name} keeps running, with a memory limit of ${limit}` },
         ],
         facts: { container: spec.name, memoryLimit: String(limit) },

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject, citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import {
@@ -166,7 +167,9 @@ function findInKubeletErrors(
     const { reason = '', message = '' } = status.state?.waiting ?? {};
     const missing = reason === 'CreateContainerConfigError' ? parseMissingObject(message) : undefined;
     if (missing?.name === undefined) continue;
-    const evidence = [{ from: citeObject(pod), message: `container ${spec.name} ${reason}: ${message.slice(0, 300)}` }];
+    const evidence = [
+      { from: citeObject(pod), message: `container ${spec.name} ${reason}: ${shortenAround(message, 300)}` },
+    ];
     return { ...missing, name: missing.name, key: missing.key, container: spec.name, pod, evidence };
   }
   if (!isWaitingForVolumes(pod)) return undefined;

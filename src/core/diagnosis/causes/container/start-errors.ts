@@ -1,3 +1,4 @@
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import {
@@ -29,7 +30,10 @@ export function findStartError(
   const termination = getRecentTermination(podContainer.status, cluster.at);
   const toStartError = (errorReason: string, text: string): ContainerStartError => ({
     text: text.slice(0, 8000),
-    line: { from: citeObject(podContainer.pod), message: `container ${name} ${errorReason}: ${text.slice(0, 400)}` },
+    line: {
+      from: citeObject(podContainer.pod),
+      message: `container ${name} ${errorReason}: ${shortenAround(text, 400)}`,
+    },
   });
   if (startWaitingReason.test(reason) && message !== '') return toStartError(reason, message);
   if (termination !== undefined && startTerminationReason.test(termination.reason) && termination.message !== '')

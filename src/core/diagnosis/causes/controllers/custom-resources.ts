@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import {
   listExhaustedNodePools,
@@ -127,7 +128,7 @@ const nodePoolAtLimit = defineCause({
     return createFinding({
       view: resource,
       confidence: 'confirmed',
-      evidence: [{ from: event.from, message: message.slice(0, 400) }, ...usage],
+      evidence: [{ from: event.from, message: shortenAround(message, 400) }, ...usage],
       facts: { constraint: 'spec.limits' },
       affects: blocked.map(({ workload }) => workload),
       recommendations: [

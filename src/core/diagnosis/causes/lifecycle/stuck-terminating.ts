@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listFinalizers } from '../../../../shared/kubernetes/dependents.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { describeTermination, isStuckTerminating } from '../../../evidence/cluster/pods/terminating.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -51,7 +52,9 @@ export const stuckTerminating = defineCause({
       },
       ...(failureEvent === undefined
         ? []
-        : [{ from: failureEvent.from, message: `${failureEvent.reason}: ${failureEvent.message.slice(0, 300)}` }]),
+        : [
+            { from: failureEvent.from, message: `${failureEvent.reason}: ${shortenAround(failureEvent.message, 300)}` },
+          ]),
     ];
     return createFinding({
       view: candidate,

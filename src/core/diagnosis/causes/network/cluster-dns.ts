@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
 import { isHeadless, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
@@ -58,7 +59,7 @@ export const dnsScaledToZero = defineCause({
       confidence: 'confirmed',
       evidence: [
         { from: citeObject(candidate), message: 'has 0 replicas' },
-        ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
+        ...(event === undefined ? [] : [{ from: event.from, message: shortenAround(event.message, 300) }]),
         ...failures.slice(0, 2).map(({ evidence }) => evidence),
         { from: citeObject(service), message: 'is the cluster DNS Service and has no endpoints' },
       ],

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findIngressControllerServices } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
@@ -137,7 +138,7 @@ function findControllerError(
         failureKeywords.test(line) &&
         (ageSeconds(loggedAt, cluster.at) ?? 0) < maxLogAgeSeconds
       )
-        return { from: citeObject(pod), message: line.trim().slice(0, 300) };
+        return { from: citeObject(pod), message: shortenAround(line.trim(), 300) };
     }
   }
   return undefined;

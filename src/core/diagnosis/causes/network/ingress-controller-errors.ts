@@ -1,4 +1,5 @@
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { nginxPrefix } from '../../../actions/objects/routes.ts';
 import { mentionsHost } from '../../../evidence/cluster/network/address.ts';
@@ -164,7 +165,7 @@ function findControllerErrors(
   const line = matches.at(-1);
   return line === undefined
     ? undefined
-    : { count: matches.length, line: { ...line, message: line.message.slice(0, 300) } };
+    : { count: matches.length, line: { ...line, message: shortenAround(line.message, 300) } };
 }
 
 const recentSeconds = 1800;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { listRoutesToService } from '../../../evidence/cluster/network/routes.ts';
@@ -80,7 +81,7 @@ export const scaledToZero = defineCause({
           from: citeObject(candidate),
           message: `has 0 replicas, and Service ${service.metadata.name} has no other pods`,
         },
-        ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
+        ...(event === undefined ? [] : [{ from: event.from, message: shortenAround(event.message, 300) }]),
         ...describeCallers(callers),
         ...routes.slice(0, 1).map((route) => ({ from: citeObject(route), message: 'routes requests to the Service' })),
         ...errors,

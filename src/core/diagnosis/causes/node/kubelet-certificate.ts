@@ -1,4 +1,5 @@
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeQuery } from '../../../../views/diagnosis/provenance.ts';
 import { listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
@@ -59,7 +60,7 @@ function findCertificateErrors(cluster: ClusterState, pod: Pod): Evidence[] {
           ? log.text
           : '';
     return certificateError.test(text.slice(0, 1000))
-      ? [{ from: citeQuery({ verb: 'logs', ...query }), message: text.slice(0, 300) }]
+      ? [{ from: citeQuery({ verb: 'logs', ...query }), message: shortenAround(text, 300) }]
       : [];
   });
 }

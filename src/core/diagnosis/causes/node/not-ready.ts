@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { findPodRejection } from '../../../evidence/cluster/admission/rejections.ts';
 import {
@@ -173,7 +174,7 @@ export const runtimeDown = defineCause({
         : events.events
             .filter(({ reason }) => reason === 'ContainerGCFailed' || reason === 'ImageGCFailed')
             .slice(-1)
-            .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));
+            .map(({ from, reason, message }) => ({ from, message: `${reason}: ${shortenAround(message, 300)}` }));
     return createFinding({
       view: view.candidate,
       confidence: 'confirmed',

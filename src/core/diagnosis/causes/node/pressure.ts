@@ -1,4 +1,5 @@
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
 import { listConsumers, type MeasuredResource, measureExcess } from '../../../evidence/cluster/nodes/evictions.ts';
@@ -147,7 +148,7 @@ function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: P
         events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? recentSeconds) < recentSeconds,
     )
     .slice(-2)
-    .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));
+    .map(({ from, reason, message }) => ({ from, message: `${reason}: ${shortenAround(message, 300)}` }));
 }
 
 function listEvictedPods(cluster: ClusterState, { name }: NodeView, { resource }: PressureRule): Pod[] {

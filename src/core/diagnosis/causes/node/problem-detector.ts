@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { describeNodePods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../../evidence/cluster/nodes/node-view.ts';
@@ -98,7 +99,7 @@ function analyzeEvents(cluster: ClusterState, view: NodeView): Detected<typeof f
     evidence: [
       ...recurring.slice(0, 3).map(({ from, reason, count, message }) => ({
         from,
-        message: `${nameEvent({ reason, count })}: ${message.slice(0, 300)}`,
+        message: `${nameEvent({ reason, count })}: ${shortenAround(message, 300)}`,
       })),
       ...describeNodePods(cluster, view.name),
     ],

@@ -1,4 +1,5 @@
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject, citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import { describeNodePods, listPodsOnNode, listStuckPods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
@@ -43,7 +44,7 @@ function getStatusFromChecks(cluster: ClusterState, node: string): HostStatus | 
   if (nodeChecks.length === 0) return undefined;
   const evidence = nodeChecks.slice(0, 4).map(({ target, ok, message }) => ({
     from: citeSignals('checks', { name: node }),
-    message: `${target.service ?? target.name} ${ok ? 'is running' : 'is not running'}${message === undefined ? '' : `: ${message.slice(0, 200)}`}`,
+    message: `${target.service ?? target.name} ${ok ? 'is running' : 'is not running'}${message === undefined ? '' : `: ${shortenAround(message, 200)}`}`,
   }));
   return { host: nodeChecks.some(({ ok }) => ok) ? 'up' : 'unknown', evidence };
 }

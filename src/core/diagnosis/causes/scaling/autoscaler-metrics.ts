@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Autoscaler } from '../../../../contracts/kubernetes/workloads.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
@@ -43,7 +44,7 @@ export const autoscalerNoMetrics = defineCause({
       evidence: [
         {
           from: citeObject(candidate),
-          message: `ScalingActive=False ${active.reason ?? ''}: ${message.slice(0, 500)}`,
+          message: `ScalingActive=False ${active.reason ?? ''}: ${shortenAround(message, 500)}`,
         },
       ],
       facts: { reason: active.reason ?? '', errorType: errorType ?? 'unknown' },

@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { isDaemonOrStaticPod } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -100,7 +101,7 @@ function indexPreemptionEvents(cluster: ClusterState, namespace: string | undefi
   index = new Map();
   for (const event of parseEvents(listed.objects.filter((object) => object.reason === 'Preempted')).valid) {
     const { metadata, involvedObject, message = '', count = 1 } = event;
-    const last = { from: citeObject({ kind: 'Event', metadata }), message: message.slice(0, 300) };
+    const last = { from: citeObject({ kind: 'Event', metadata }), message: shortenAround(message, 300) };
     if (involvedObject?.name !== undefined)
       recordPreemption(
         index,
@@ -126,7 +127,7 @@ function indexPreemptedPods(cluster: ClusterState, namespace: string | undefined
     const disruption = findCondition(pod.status?.conditions, 'DisruptionTarget');
     if (disruption?.reason !== 'PreemptionByScheduler' && pod.status?.reason !== 'Preempted') continue;
     const message = disruption?.message ?? pod.status?.message ?? 'preempted';
-    recordPreemption(index, pod.metadata.name, { from: citeObject(pod), message: message.slice(0, 300) });
+    recordPreemption(index, pod.metadata.name, { from: citeObject(pod), message: shortenAround(message, 300) });
   }
   podIndexCache.set(pods, index);
   return index;

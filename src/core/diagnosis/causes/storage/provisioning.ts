@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { provisionsVolumes } from '../../../actions/objects/storage.ts';
 import { correctTypo, isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
@@ -125,7 +126,7 @@ export const provisioningCauses: readonly Cause[] = [
       groupKey: provisioner,
       message: `is waiting for provisioner ${provisioner}, which has not responded`,
       facts: { provisioner },
-      lines: event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }],
+      lines: event === undefined ? [] : [{ from: event.from, message: shortenAround(event.message, 300) }],
       recommendations: [{ id: 'escalate', message: `Check that provisioner ${provisioner} is installed and running` }],
     }),
   }),

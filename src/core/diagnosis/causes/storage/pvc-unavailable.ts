@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
@@ -108,7 +109,10 @@ export const pvcUnbound = defineSchedulingCause({
     const event = events.findLast(({ type }) => type === 'Warning') ?? events.at(-1);
     return {
       facts: { claim: ephemeral ? volume : claim },
-      lines: event === undefined ? [] : [{ from: event.from, message: `PVC ${claim}: ${event.message.slice(0, 300)}` }],
+      lines:
+        event === undefined
+          ? []
+          : [{ from: event.from, message: `PVC ${claim}: ${shortenAround(event.message, 300)}` }],
       recommendations: [{ id: 'escalate', message: `Find out why PVC ${claim} is not bound` }],
       causedBy: [
         {

@@ -1,4 +1,5 @@
 import type { Deployment, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
@@ -137,7 +138,7 @@ export function findAdmissionRejection(
 /** Converts a rejection to evidence, truncating long messages. */
 export const toRejectionEvidence = ({ from, message }: PodRejection) => ({
   from,
-  message: `pod creation failed: ${message.slice(0, 600)}`,
+  message: `pod creation failed: ${shortenAround(message, 600)}`,
 });
 
 /** A workload and the admission error that blocks its pods. */

@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, secondsBetween, toInstant } from '../../../../contracts/common/time.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { formatCount } from '../../../../text/text.ts';
 import { shortenMessage } from '../../state/events.ts';
 import {
@@ -117,7 +118,7 @@ export function listContainerProblems(pod: Pod, at: Instant): (PodProblem & Pick
     if (isStable(podContainer)) continue;
     const { spec, status } = podContainer;
     const { reason = '', message = '' } = status.state?.waiting ?? {};
-    const waitingMessage = `container ${spec.name} ${reason}: ${message.slice(0, 300)}`;
+    const waitingMessage = `container ${spec.name} ${reason}: ${shortenAround(message, 300)}`;
     const termination = getRecentTermination(status, at);
     const exitSuffix = termination === undefined ? '' : `, with exit code ${termination.exitCode}`;
     const crashMessage = `container ${spec.name} ${reason ? `is in ${reason}` : 'fails'} after ${formatCount(status.restartCount, 'restart')}${exitSuffix}${describeStartError(message, reason, termination)}`;
@@ -194,7 +195,7 @@ export function keepsCompleting({ pod, status, init }: PodContainer, at: Instant
 export function findSchedulingProblem(pod: Pod): PodProblem | undefined {
   if (isPendingByDesign(pod)) return undefined;
   const reason = findCondition(pod.status?.conditions, 'PodScheduled')?.message ?? 'no reason given';
-  return { pod, symptom: 'pending', message: `not scheduled: ${reason.slice(0, 200)}` };
+  return { pod, symptom: 'pending', message: `not scheduled: ${shortenAround(reason, 200)}` };
 }
 
 function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
@@ -220,7 +221,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
     return {
       pod,
       symptom: 'pending',
-      message: `failed: ${[reason, message.slice(0, 300)].filter(Boolean).join(', ')}`,
+      message: `failed: ${[reason, shortenAround(message, 300)].filter(Boolean).join(', ')}`,
     };
   const init = findRunningInitContainer(pod);
   if (age < (init === undefined ? creatingSeconds : initSeconds)) return undefined;

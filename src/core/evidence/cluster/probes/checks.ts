@@ -1,5 +1,6 @@
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeSignals } from '../../../../views/diagnosis/provenance.ts';
 import type { Evidence } from '../../finding.ts';
 import { parseTraceHost } from '../../metrics/traces.ts';
@@ -67,7 +68,7 @@ export function toCheckEvidence({ type, from, target, ok, message }: ExternalChe
     type === 'node-service' ? `${target.service ?? 'a service'} on ${target.name}` : `${target.name}${port}`;
   return {
     from: citeSignals('checks', { namespace: target.namespace, name: target.name ?? '' }),
-    message: `${type} check of ${subject}${origin === undefined ? '' : ` from ${origin}`} ${ok ? 'succeeds' : 'fails'}${message === undefined ? '' : `: ${message.slice(0, 200)}`}`,
+    message: `${type} check of ${subject}${origin === undefined ? '' : ` from ${origin}`} ${ok ? 'succeeds' : 'fails'}${message === undefined ? '' : `: ${shortenAround(message, 200)}`}`,
   };
 }
 

@@ -1,10 +1,11 @@
 // What every reader is given, and how it records a measurement. Readers measure, and decide nothing else.
+
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween, toMillis } from '../../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../../contracts/incidents/incident.ts';
 import type { Indicator, Measurement, Verification } from '../../../../contracts/remediation/verification.ts';
-import { truncateText } from '../../../../text/text.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
@@ -91,7 +92,7 @@ export const toUnreadable = (name: string, reason: string): Sample => ({
 });
 
 /** Returns the redacted message of an error. */
-export const describeError = (error: unknown): string => truncateText(redactText(toMendgateError(error).message), 300);
+export const describeError = (error: unknown): string => shortenAround(redactText(toMendgateError(error).message), 300);
 
 /** Converts an instant, or epoch seconds, to a time on the timeline. */
 export function toElapsed({ now, elapsedSeconds }: Round, time: Instant | number): number {

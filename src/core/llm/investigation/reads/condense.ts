@@ -1,5 +1,5 @@
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { truncateText } from '../../../../text/text.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { type LogRecord, splitLogRecords } from '../../../evidence/logs/entries.ts';
 import { createLineMatcher, matchLogEntry } from '../../../evidence/logs/matcher.ts';
 import { classifyEntry, errorWords } from '../../../evidence/logs/severity.ts';
@@ -220,13 +220,6 @@ const toShape = (line: string): string =>
 
 const listNumbers = (line: string): string => (line.match(/(?<=[a-z]{2}[-:]|\.\d{1,3}:)\d+/gi) ?? []).join();
 
-/** Keeps the end of a long line too, because a wrapped error ends with its cause. */
-function shorten(line: string, width: number): string {
-  if (line.length <= width) return line.toWellFormed();
-  const end = Math.floor(width / 5);
-  return truncateText(line, width - end) + line.slice(-end).toWellFormed();
-}
-
 function formatRepeat(
   { first, last, since, count, pods, isProblem }: Repeat,
   shown: readonly number[],
@@ -245,11 +238,13 @@ function formatRepeat(
   return [
     // The first error can name another host or port than the last.
     ...(isProblem && hasRoomForFirst && listNumbers(firstHead) !== listNumbers(head)
-      ? [shorten(firstHead, width)]
+      ? [shortenAround(firstHead, width)]
       : []),
-    `${shorten(head, width)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`,
+    `${shortenAround(head, width)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`,
     ...last.lines
       .slice(1)
-      .flatMap((line, index) => (indexes.has(index + 1) ? shorten(line, width) : indexes.has(index) ? omission : [])),
+      .flatMap((line, index) =>
+        indexes.has(index + 1) ? shortenAround(line, width) : indexes.has(index) ? omission : [],
+      ),
   ].join('\n');
 }

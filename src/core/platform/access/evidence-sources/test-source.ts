@@ -1,6 +1,6 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { truncateText } from '../../../../text/text.ts';
+import { shortenAround } from '../../../../text/excerpt.ts';
 import { redactText } from '../../common/redaction.ts';
 import type { EvidenceClient } from '../../ports/evidence-sources.ts';
 
@@ -19,7 +19,7 @@ export async function testSource(
     const { message, hint } = toMendgateError(error);
     return {
       ok: false,
-      message: `cannot read ${name}: ${truncateText(redactText(message), 500)}. ${redactText(hint)}`,
+      message: `cannot read ${name}: ${shortenAround(redactText(message), 500)}. ${redactText(hint)}`,
     };
   }
 }

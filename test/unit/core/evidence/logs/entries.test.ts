@@ -45,7 +45,7 @@ test('keeps the innermost reason at the end of a long line', () => {
   const [summary] = parseLogEntries(`ERROR request ${payload}: certificate has expired`, collectedAt).map(
     summarizeEntry,
   );
-  expect(summary).toMatch(/^ERROR request x+ … x+: certificate has expired$/);
+  expect(summary).toMatch(/^ERROR request x+ … certificate has expired$/);
   expect(summary?.length).toBeLessThanOrEqual(300);
 });
 

@@ -2,6 +2,7 @@
 
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
+import { shortenAround } from '../../../../../text/excerpt.ts';
 import { normalizeLine } from '../../../../../text/text.ts';
 import { findClient, findDuration, findWriteMethod } from '../../../../evidence/logs/access-fields.ts';
 import {
@@ -113,7 +114,7 @@ function toRequest(entry: LogEntry): LoggedRequest | undefined {
 function toError(entry: LogEntry, matchLine: ReturnType<typeof createLineMatcher>): Pick<LogEvent, 'error'> {
   const severity = classifyEntry(entry, matchLogEntry(entry, matchLine));
   if (severity === undefined) return {};
-  const line = normalizeLine(summarizeEntry(entry), 160);
+  const line = normalizeLine(shortenAround(summarizeEntry(entry), 160), 160);
   return { error: { template: toLogTemplate(entry), line, isWarning: severity === 'warning' } };
 }
 
