@@ -10,7 +10,7 @@ import { BlamedField, Intent, ReleasePart, ReversedChange } from './revert.ts';
  * - `named`: the errors contain its new value, or the name of its setting.
  * - `failing`: what it changed fails, or its callers say so, and it has not worked since.
  * - `routing`: it decides where requests go. Requests that do not arrive leave no errors.
- * - `onset`: the failure began at the moment when it took effect.
+ * - `onset`: the failure began at the moment when it took effect. That is too little to blame it, so its revert is an option.
  */
 export const BlameReason = z.enum(['dangling', 'named', 'failing', 'routing', 'onset']);
 export type BlameReason = z.infer<typeof BlameReason>;

@@ -42,7 +42,7 @@ export function findDoubt(fix: SuggestedAction, context: RankedContext): string 
   if (undone.length > 0 && listBlamed({ suspects: undone }).length === 0)
     return 'the change that the fix undoes may be unrelated to the failure';
   if (omitsBlamedFields(fix, context)) return 'the fix does not restore the setting that the evidence blames';
-  const better = findBetterExplanation(context, undone);
+  const better = findBetterExplanation(context);
   return better && `the finding on ${better.object.kind} ${better.object.name} explains the failure better`;
 }
 
@@ -82,9 +82,8 @@ export function listUndoneChanges(fix: SuggestedAction, context: FindingContext)
 }
 
 /** A finding that rests on a coincidence, or on the lack of another cause, does not show a second fault. */
-function findBetterExplanation({ analysis, affected, higher }: RankedContext, undone: readonly Suspect[]) {
-  const isCoincidence =
-    analysis.isIndirect || (analysis.analyzer === suspectChange.id && undone[0]?.reason === 'onset');
+function findBetterExplanation({ analysis, affected, higher }: RankedContext) {
+  const isCoincidence = analysis.isIndirect === true;
   if (!isCoincidence && getCategory(analysis) !== 'inferred') return undefined;
   // A hung workload needs its own fix, even if its callers also fail for another reason.
   const failing = isCoincidence ? [analysis.object, ...affected] : [analysis.object];

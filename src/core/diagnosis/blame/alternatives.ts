@@ -1,4 +1,4 @@
-// What explains a failure better than a change that only came at the right time.
+// What explains the failure of an AWS resource better than a change that came at the right time.
 
 import { awsKinds } from '../../../contracts/aws/state.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';

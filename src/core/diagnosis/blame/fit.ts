@@ -87,7 +87,7 @@ function joinRelease(changes: readonly ChangeFit[]): Fit[] {
     .flatMap(({ fieldFits }) => fieldFits)
     .flatMap(({ diff, signs }) => {
       const { reason } = judge(signs);
-      return diff && reason ? [[diff, reason] as const] : [];
+      return diff && reason ? [[diff, reason === 'failing' && signs.fitsAnyField ? 'onset' : reason] as const] : [];
     });
   return best ? [{ ...best, suspected: new Map(suspected), linked: changes.map(({ change }) => change.object) }] : [];
 }

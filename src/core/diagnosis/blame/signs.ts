@@ -7,7 +7,7 @@ import { isSameTarget } from '../../evidence/format.ts';
 import { dependencyErrorKinds } from '../../evidence/graph/errors.ts';
 import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { findMention, hasGrown, hasWord, isNamedInPart, type Mention, toWords } from '../changes/field-weight.ts';
-import { type Component, findFailedCall, listMainErrors } from '../graph/component.ts';
+import { type Component, findFailedCall, isReported, listMainErrors } from '../graph/component.ts';
 import { isWorkload } from '../graph/workload.ts';
 import { isSymptomOnly } from '../hypothesis.ts';
 import { findAlternative } from './alternatives.ts';
@@ -58,7 +58,7 @@ const getFieldWeight = (candidate: Candidate): number =>
   candidate.place.shown === 'nothing' && holdsFault(candidate) ? 1 : candidate.field.weight;
 
 function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs {
-  const { field, change, wasHealthy, isAtOnset } = candidate;
+  const { field, wasHealthy, isAtOnset } = candidate;
   const wasHealthyAfter = wasHealthy && !field.canActLate;
   // A change that has worked is suspected again only for a mention that cannot be chance.
   const isDistinctive = mention?.isValue && mention.word.length >= distinctiveLength;
@@ -69,26 +69,34 @@ function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs
     objection: findObjection(candidate),
     ...linkToFailure(candidate),
     isExplainedElsewhere: isExplainedElsewhere(candidate),
-    isRouting: change.isRouting === true && !hasCrash(candidate),
     isAtOnset: isAtOnset && field.weight > maxIdleWeight,
   };
 }
 
 /**
- * Says whether a failure is evidence against a change. It is if the failing instances are known to run with the change.
- * Without that knowledge, it takes a cause that the change can produce or earlier instances that work, and no better
- * explanation.
+ * Says how a change can have brought a failure about. If the platform shows which instances run with it, their failure
+ * is enough. Otherwise, it takes a particular effect of the change, and no better explanation.
  */
-function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'alternative'> {
-  if (candidate.change.isTraceable)
-    return {
-      isFailing: isAtFault(candidate),
-      alternative: candidate.isAtOnset ? findAlternative(candidate) : undefined,
-    };
+function linkToFailure(candidate: Candidate): Pick<Signs, 'isFailing' | 'fitsAnyField' | 'isRouting' | 'alternative'> {
+  const { change, field, isAtOnset } = candidate;
+  if (change.isTraceable)
+    return { isFailing: isAtFault(candidate), isRouting: change.isRouting === true && !hasCrash(candidate) };
   const alternative = findAlternative(candidate);
-  const isLinked = producesCause(candidate) || (candidate.change.predecessors === 'work' && candidate.isAtOnset);
-  return { isFailing: isLinked && alternative === undefined, alternative };
+  if (alternative !== undefined) return { alternative };
+  if (producesCause(candidate) || (isAtOnset && change.predecessors === 'work')) return { isFailing: true };
+  if (!isAtOnset) return {};
+  const isFailing = field.limit === 'tight' || failsWithChange(candidate);
+  return { isFailing, fitsAnyField: isFailing, isRouting: field.controlsDelivery === true && getsLessWork(candidate) };
 }
+
+const getsLessWork = ({ component, examination: { source } }: Candidate): boolean =>
+  source?.condition.isIdle === true || component.condition.demand === 'lost';
+
+/** Whether the changed resource itself shows a new fault, and its platform counts failures. Logs alone show none. */
+const failsWithChange = ({ component, field, examination: { path } }: Candidate): boolean =>
+  field.weight > maxIdleWeight &&
+  (isReported(component) || component.errors.some(({ severity }) => severity === 'error')) &&
+  path.keys().some(({ health }) => health !== 'healthy');
 
 const isNewImage = ({ change, field }: Candidate): boolean => change.isTraceable && field.diff?.path.at(-1) === 'image';
 
@@ -197,8 +205,10 @@ function isAtFault(candidate: Candidate): boolean {
   if (place.isCleared) return false;
   // Slow is not the same as failing: load, neighbors and the network slow a component down as well.
   if (component.condition.sign === 'latency' && listNamedCauses(examination).length === 0) return false;
-  const isReported = examination.path.get(component) === 0 && findKnownCause(examination.hypotheses) !== undefined;
-  return place.shown !== 'nothing' || place.isNamed || isFailingEntry(candidate) || isReported || holdsFault(candidate);
+  const hasKnownCause = examination.path.get(component) === 0 && findKnownCause(examination.hypotheses) !== undefined;
+  return (
+    place.shown !== 'nothing' || place.isNamed || isFailingEntry(candidate) || hasKnownCause || holdsFault(candidate)
+  );
 }
 
 /** Whether a rule or the errors point to another part of the path. */

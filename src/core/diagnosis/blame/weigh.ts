@@ -10,6 +10,8 @@ export interface Signs {
   /** The word of the change that the errors contain. */
   named?: string | undefined;
   isFailing?: boolean;
+  /** Set if the failure speaks against the change, but not against one of its fields. */
+  fitsAnyField?: boolean;
   isRouting?: boolean;
   isAtOnset?: boolean;
   /** It worked for a while before the failure began. */
@@ -57,7 +59,8 @@ const maxConfidence: Record<BlameReason | 'none', number> = {
   named: 0.97,
   failing: 0.9,
   routing: 0.8,
-  onset: 0.65,
+  // This is below `likelySuspect`, so such a change is offered, but never blamed.
+  onset: 0.3,
   none: 0.1,
 };
 
@@ -78,11 +81,12 @@ export function judge(signs: Signs): Pick<WeighedChange, 'reason' | 'why'> {
   if (signs.isExplainedElsewhere) return { reason: undefined, why: 'a rule or the errors point to another cause' };
   if (signs.isRouting) return { reason: 'routing', why: 'it decides where requests go, and they do not arrive' };
   if (signs.alternative) return { reason: undefined, why: signs.alternative };
-  if (signs.isAtOnset) return { reason: 'onset', why: 'the failure began as it took effect' };
+  if (signs.isAtOnset)
+    return { reason: 'onset', why: 'the failure began as it took effect, but nothing else links them' };
   return { reason: undefined, why: 'only its time links it to the failure' };
 }
 
-/** Whether anything but its time and place speaks for blaming a change. */
+/** Whether anything speaks for a change, other than being recent and nearby. */
 const hasReason = (signs: Signs): boolean => judge(signs).reason !== undefined;
 
 /** Orders changes: first those with a reason to blame them, and then by their weight. */
@@ -106,8 +110,8 @@ export function weighChanges(fits: readonly Fit[], knownCause: KnownCause): Weig
       weighNoChange(fit, knownCause),
     );
     const confidence = Math.floor(100 * Math.min(fit.weight / total, maxConfidence[reason ?? 'none'])) / 100;
-    const doubt =
-      reason && confidence < likelySuspect ? ', but it is far from the failure or another cause fits better' : '';
+    const isOutweighed = confidence < likelySuspect && maxConfidence[reason ?? 'none'] >= likelySuspect;
+    const doubt = isOutweighed ? ', but it is far from the failure or another cause fits better' : '';
     return { ...fit, confidence, reason, why: why + doubt, wasHealthyAfter: fit.signs.wasHealthyAfter && !reason };
   });
   const dismissed = negligible.map((fit) => {

@@ -11,7 +11,6 @@ import { hasFailingPods, type StagedWorkload } from '../../evidence/cluster/work
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { failsRequests, hasOnlyGatewayErrors, listCurrentLines } from '../../evidence/logs/answers.ts';
 import { readErrorText, readUsualLines } from '../../evidence/logs/error-text.ts';
-import type { Onset } from '../../evidence/logs/rates.ts';
 import { listErrorsWithoutWork, listNewPatterns } from '../../evidence/logs/workload-patterns.ts';
 import { findLastNormalTime, type MetricChange } from '../../evidence/metrics/changes.ts';
 import { getDegradation, isLatencyNoise } from '../../evidence/metrics/degradation.ts';
@@ -20,7 +19,6 @@ import { asRecord, parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { findEndOfRollout } from '../changes/timing.ts';
 import type { Condition, FailureSign } from './condition.ts';
-import { observeRemovedPods } from './removed-pods.ts';
 
 /** Describes an object that has no pods of its own. `object` is absent if it does not exist or was not read. */
 export function describeObjectCondition(
@@ -52,8 +50,8 @@ const selectsNoReadyPod = (cluster: ClusterState, object: KubeObject): boolean =
     );
   });
 
-/** Describes a workload, given the start of the failure. */
-export function describeWorkloadCondition(cluster: ClusterState, workload: StagedWorkload, onset: Onset): Condition {
+/** Describes a workload. */
+export function describeWorkloadCondition(cluster: ClusterState, workload: StagedWorkload): Condition {
   const { view, stages } = workload;
   const errors = listNewPatterns(cluster, view);
   return {
@@ -70,9 +68,6 @@ export function describeWorkloadCondition(cluster: ClusterState, workload: Stage
     errorText: readErrorText(cluster, workload),
     get usualText() {
       return readUsualLines(cluster, view);
-    },
-    get wasInterrupted() {
-      return observeRemovedPods(cluster, view, onset).some((item) => item.type === 'event' && item.isDisruption);
     },
   };
 }

@@ -143,7 +143,7 @@ function buildWorkload(context: ClusterContext, object: KubeObject, staged: Stag
   const dependencies = lazy(() => [
     ...new Set(listConfigured('calls').flatMap((service) => listNeighbors(service, 'calls').filter(isWorkload))),
   ]);
-  const condition = lazy(() => describeWorkloadCondition(cluster, staged, onset));
+  const condition = lazy(() => describeWorkloadCondition(cluster, staged));
   const releases = lazy(() => {
     const reported = workload.results.flatMap(({ analysis }) => analysis.evidence.map(({ message }) => message));
     const text = [workload.condition.errorText, ...reported].join('\n').toLowerCase();

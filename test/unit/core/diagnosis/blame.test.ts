@@ -10,7 +10,7 @@ import type { ObservedAlert } from '../../../../src/core/diagnosis/symptoms.ts';
 import { editReport } from '../../../support/aws-report-edits.ts';
 import { collectReport, type Report, readReport } from '../../../support/aws-reports.ts';
 import { type Repeated, timedLog } from '../../../support/builders/logs.ts';
-import { cluster, object } from '../../../support/builders/network.ts';
+import { cluster } from '../../../support/builders/network.ts';
 import {
   ago,
   collectedAt,
@@ -309,20 +309,13 @@ describe('a release whose pods are still starting, while none is ready', () => {
   );
 });
 
-test('a release at the onset is undone, unless the platform evicted a pod then', () => {
-  const { objects, reads } = buildApp('api', { env: { MODE: 'a' }, releases: [{ age: 320, env: { MODE: 'b' } }] });
-  const involvedObject = { kind: 'Pod', namespace: 'shop', name: `${replicaSetName('api', 2)}-q4w7z` };
-  const eviction = object('Event', 'api.1', {
-    involvedObject,
-    type: 'Normal',
-    reason: 'Evicted',
-    message: 'Underutilized',
-    lastTimestamp: ago(305),
-  });
-  const listFixes = (...events: KubeObject[]) =>
-    showFirstScreen(cluster([...objects, ...events], { reads }), { alerts: [alertOn('api', 300)] }).fixes;
-  expect(listFixes()).toEqual([expect.stringContaining('MODE')]);
-  expect(listFixes(eviction)).toEqual([]);
+test('a release that fits only by its time is listed, and its revert is only an option', () => {
+  const api = { env: { MODE: 'a' }, releases: [{ age: 320, env: { MODE: 'b' } }] };
+  const { text, fixes, result } = show({ api }, alertOn('api', 300));
+  expect(text).toContain('MODE');
+  expect(text).not.toContain('probably caused');
+  expect(fixes).toEqual([]);
+  expect(result.findings[0]?.actions).toContainEqual(expect.objectContaining({ id: 'change.revert', onRequest: true }));
 });
 
 describe('a faulty release beside another fault', () => {
@@ -549,6 +542,7 @@ describe('a release of an ECS service', () => {
       ['SpotInterruption', 'TerminationNotice'],
       ['Your Spot Task was interrupted', 'Host maintenance'],
     ],
+    ['only their time links it to errors that go on', spot, '140', goOn, noInterruption],
     ['the errors have ended by themselves', spot, '140', noInterruption, ['[4,2]', '[8,6]'], ['[3,1]', '[8,6]']],
   ])('is not undone if %s', async ([, name, evidence, ...edits]) => {
     const { text, fixes } = await showReport(name, edits);
@@ -595,7 +589,6 @@ describe('a release of an ECS service', () => {
       onlyNewTasks,
     ],
     ['its own errors outlast an interruption', spot, 'TypeError', goOn, ownErrors],
-    ['errors go on that nothing else explains', spot, '140', goOn, noInterruption],
   ])('is undone, and the reason is shown, if %s', async ([, name, evidence, ...edits]) => {
     const { text, fixes } = await showReport(name, edits);
     expect(text).toContain(evidence);

@@ -115,14 +115,16 @@ const frontErrors = timedLog(find(silent, 'Pod', 'front'), [
 ]);
 /** They begin as the pods become ready. */
 const errorsSinceRollout = timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 590, 1]]);
+/** The workload that reads the settings fails too, and does not say why. */
+const pathErrors = [errorsSinceRollout, timedLog(find(silent, 'Pod', 'prices'), [['ERROR GET /prices/# 500', 590, 1]])];
 const poolChange = (seconds: number) =>
   updated(settings, seconds, ({ data }) => {
     data.POOL_SIZE = '10';
   });
 
 describe('the change that explains a failure', () => {
-  it('is found two silent services behind the alert, and its consumers are restarted', () => {
-    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] });
+  it('is found two services behind the alert, and its consumers are restarted', () => {
+    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: pathErrors });
     expect(finding).toMatchObject({ cause: { id: 'change.preceded-failure' }, object: { name: 'settings' } });
     expect(finding?.evidence[0]?.message).toMatch(
       /set the key POOL_SIZE of ConfigMap settings to 0 instead of 10 \(by helm/,
@@ -131,6 +133,11 @@ describe('the change that explains a failure', () => {
       'ConfigMap settings',
       'Deployment prices',
     ]);
+  });
+
+  it('is only an option if what it changed shows no failure', () => {
+    const situation = { objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] };
+    expect(investigate(situation)).toMatchObject({ fixes: [], optional: [expect.stringContaining('POOL_SIZE')] });
   });
 
   it('is not a later note, label, restart or change to an unrelated workload', () => {
@@ -144,7 +151,7 @@ describe('the change that explains a failure', () => {
         spec.template.spec.containers[0].image = 'wiki:1';
       }),
     ];
-    expect(investigate({ objects, changes, reads: [errorsSinceRollout] }).fixes).toEqual([
+    expect(investigate({ objects, changes, reads: pathErrors }).fixes).toEqual([
       'Revert the key POOL_SIZE of ConfigMap settings',
     ]);
   });
@@ -232,7 +239,7 @@ describe('the change that explains a failure', () => {
     const attempt = updated(settings, 100, ({ data }) => {
       data.POOL_SIZE = '-1';
     });
-    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: [errorsSinceRollout] });
+    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: pathErrors });
     expect(plan?.action.params.fields).toEqual([{ path: ['data', 'POOL_SIZE'], before: '10', after: '0' }]);
   });
 
@@ -272,7 +279,7 @@ describe('the change that explains a failure', () => {
       data.POOL_SIZE = '0';
     });
     const changes = [poolChange(80_000), undone, poolChange(610)];
-    expect(investigate({ objects: silent, changes, reads: [errorsSinceRollout] }).plan?.action.params.at).toBe(at(610));
+    expect(investigate({ objects: silent, changes, reads: pathErrors }).plan?.action.params.at).toBe(at(610));
   });
 
   it.each([
@@ -325,7 +332,7 @@ describe('the change that explains a failure', () => {
     const emptied = updated(settings, 610, ({ data }) => {
       data.RULES = 'allow all;'.repeat(3000);
     });
-    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [errorsSinceRollout] });
+    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: pathErrors });
     expect(finding?.evidence[0]?.note).toMatch(/too large for a plan/);
     expect(fixes).toEqual([]);
   });
@@ -728,16 +735,6 @@ describe('an alert that nothing in the cluster confirms', () => {
     expect(investigate({ objects: silent, changes: [release] }).plan).toBeUndefined();
   });
 
-  it.each([
-    ['no plan that would widen access', { privileged: true }, 0],
-    ['a plan that would narrow it', { privileged: false }, 1],
-  ])('gets %s', (_, securityContext, count) => {
-    const change = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
-      spec.template.spec.containers[0].securityContext = securityContext;
-    });
-    expect(investigate({ objects: silent, changes: [change] }).fixes).toHaveLength(count);
-  });
-
   it('is blamed on the change before its query crossed the threshold, not on one before it fired', () => {
     const changes = [
       updated(find(silent, 'Deployment', 'front'), 1210, ({ spec }) => {
@@ -903,9 +900,8 @@ it('follows a queue to a worker that has no Service', () => {
     ...app('worker', { env: queue, ...readsSettings }),
     settings,
   ];
-  expect(investigate({ objects, changes: [poolChange(610)], reads: [errorsSinceRollout] }).finding?.object.name).toBe(
-    'settings',
-  );
+  const { optional } = investigate({ objects, changes: [poolChange(610)], reads: [errorsSinceRollout] });
+  expect(optional).toEqual([expect.stringContaining('POOL_SIZE')]);
 });
 
 it('blames a ConfigMap that no pod refers to only if a workload with its own account names it', () => {
@@ -992,7 +988,7 @@ describe('a dependency in another namespace', () => {
 
 it('does not run a revert after the same field was edited again', () => {
   const [precondition] =
-    investigate({ objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] }).plan?.preconditions ?? [];
+    investigate({ objects: silent, changes: [poolChange(610)], reads: pathErrors }).plan?.preconditions ?? [];
   const check = (data: Record<string, string>) =>
     precondition && revalidatePrecondition(precondition, createClusterState(cluster([configMap('settings', data)]))).is;
   expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');

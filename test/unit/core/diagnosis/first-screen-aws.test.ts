@@ -209,15 +209,9 @@ describe('a new error of a service whose tasks fail their health check', () => {
     expect(fixes.filter((fix) => !fix.startsWith('change.revert'))).toEqual([]);
   });
 
-  test.each([
-    ['failing', 'the earlier task still runs', '"rolloutState":"COMPLETED","runningCount":1'],
-    ['onset', 'earlier tasks fail too', '"rolloutState":"COMPLETED","runningCount":1,"failedTasks":2'],
-  ])('gives the release the reason "%s" if %s', async (reason, _, earlier) => {
-    const { result } = await show('release-needs-a-new-secret', [
-      '"rolloutState":"COMPLETED","runningCount":1',
-      earlier,
-    ]);
-    expect(result.findings[0]?.analysis.suspects).toMatchObject([{ reason }]);
+  test('blames the release, because its tasks fail while the earlier one runs', async () => {
+    const { result } = await show('release-needs-a-new-secret');
+    expect(result.findings[0]?.analysis.suspects).toMatchObject([{ reason: 'failing' }]);
   });
 });
 

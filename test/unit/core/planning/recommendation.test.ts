@@ -117,7 +117,7 @@ describe('the evidence behind a fix', () => {
     affected: [{ kind: 'Deployment', namespace: 'shop', name }],
   });
   const rename = (id: string, facts = {}) => edit(prices, { analyzer: id, cause: { id, title: id }, facts });
-  const atOnset = judge(rename('change.preceded-failure'), { reason: 'onset', confidence: 0.65 });
+  const blamed = judge(rename('change.preceded-failure'), { reason: 'failing', confidence: 0.65 });
   const indirect = edit(prices, { isIndirect: true });
   const hung = edit(rename('workload.not-answering', { dependency: 'prices' }), { suspects: [] });
 
@@ -134,9 +134,8 @@ describe('the evidence behind a fix', () => {
       [judge(rename('pod.image-pull-failed', prices.analysis.facts), { reason: 'failing', confidence: 0.4 })],
       [],
     ],
-    ['a change at the onset', [atOnset], ['prices']],
-    ['a change at the onset of another outage', [cart, atOnset], ['cart', 'prices']],
-    ['a change at the onset of an explained outage', [affect(cart, 'web'), affect(atOnset, 'web')], ['cart']],
+    ['a blamed change', [blamed], ['prices']],
+    ['a blamed change beside another outage', [cart, blamed], ['cart', 'prices']],
     ['a fault of the infrastructure', [indirect], ['prices']],
     ['a fault of the infrastructure of an explained outage', [cart, affect(indirect, 'cart')], ['cart']],
     ['a hung workload beside another fault', [affect(cart, 'web'), affect(hung, 'web')], ['cart', 'prices']],

@@ -96,12 +96,13 @@ function reportRelease(
   others: Part[],
 ): ReleaseReport {
   const { at, notBefore, by, revision, message, diff = [], published = [] } = change;
-  const { reason } = assessment;
+  const { reason, suspected } = assessment;
   const object = getObject(component, change);
   const best = assessment.fields.slice(0, 1);
   const undone = reason ? listRiskyFields(component, change, assessment) : diff;
   const fields = [...new Set([...assessment.fields.filter((field) => undone.includes(field)), ...undone])];
-  const isSingledOut = singlesOut(reason) || Math.max(fields.length, published.length) <= 1;
+  const isSingledOut =
+    best.some((field) => singlesOut(suspected.get(field))) || Math.max(fields.length, published.length) <= 1;
   const shown = [...new Set([...best, ...(isSingledOut ? [] : published), ...fields])];
   const also = others.map((part) => `${labelFields(part.fields)} of ${nameResource(part.object)}`).join(' and ');
   // A limit can be blamed although it has served, and the approver is told so.
