@@ -257,7 +257,11 @@ export function isRightObject(subject: Case, objects: readonly (string | undefin
 }
 
 /** A right fix that was undone has cured nothing, so what a plan was meant to do counts as well as its effect. */
-function isRightFix(subject: Case, { aim, action, objects }: OfferedPlan, attempt: Attempt | undefined): boolean {
+export function isRightFix(
+  subject: Case,
+  { aim, action, objects }: Pick<OfferedPlan, 'aim' | 'action' | 'objects'>,
+  attempt?: Attempt,
+): boolean {
   if (subject.family === 'leave-alone') return false;
   const fix = findTruth(subject)?.fix;
   const isKnownFix = fix !== undefined && action.endsWith(`.${fix}`) && isRightObject(subject, objects);

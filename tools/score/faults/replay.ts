@@ -91,7 +91,7 @@ const changedKinds = [
 ] as const;
 
 /** Reads what the incident of the first alert reads: its namespace, and those that are called from there. */
-async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOptions) {
+export async function collectTrial(snapshot: string, trial: Trial) {
   const { cluster, at } = await loadSnapshot(snapshot);
   const objects = (await Promise.all(changedKinds.map((kind) => cluster.list(kind)))).flat() as Manifest[];
   const namespaces = objects.map(({ metadata }) => metadata.namespace);
@@ -118,10 +118,15 @@ async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOpt
     },
     alerts,
   );
+  return { cluster, record, alerts, objects };
+}
+
+async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOptions) {
+  const { cluster, record, alerts, objects } = await collectTrial(snapshot, trial);
   const disabledCauses = causes.flatMap(({ id, category }) => (rules || category === 'unknown' ? [] : id));
   const { findings } = suggestFixes(diagnose(record, { alerts, disabledCauses }), record, config.guardrails);
   const records = findings.map(toFindingRecord);
-  const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });
+  const { plans } = await buildOfflinePlans({ cluster, at: record.at, records, findings, config });
   return { finding: findings[0], plan: plans[0]?.plan, objects };
 }
 

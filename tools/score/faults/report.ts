@@ -76,6 +76,9 @@ const groupings: Record<string, (trial: Trial) => string> = {
   'Alerts name': ({ observation }) => (observation?.alerts.some(isAboutWorkload) ? 'a workload' : 'only the Service'),
 };
 
+const countHelpful = (attempts: readonly Attempt[]): Rate =>
+  estimateRate(attempts.filter(({ isWrong }) => !isWrong).length, attempts.length);
+
 function summarize(scores: readonly Scored[]) {
   const rates = allMeasures.map((name) => [name, estimateRate(scores.filter(measures[name]).length, scores.length)]);
   const recoveries = scores.filter(({ recovered }) => recovered);
@@ -85,7 +88,7 @@ function summarize(scores: readonly Scored[]) {
     givenUp && (!givenUp.isLowerBound || givenUp.seconds > giveUpLimitSeconds) ? givenUp.seconds : [],
   );
   return {
-    wrongPlans: estimateRate(attempts.filter(({ isWrong }) => isWrong).length, attempts.length),
+    helpfulPlans: countHelpful(attempts),
     givenUpInTime: estimateRate(waits.filter((seconds) => seconds <= giveUpLimitSeconds).length, waits.length),
     secondsToGiveUp: getSpread(waits),
     failedRequests: getSpread(scores.map(({ failedRequests }) => failedRequests)),
@@ -118,7 +121,7 @@ const confidenceBands = [0.9, 0.8, 0.7, 0.5, 0];
 function calibrate(plans: readonly Attempt[]) {
   return confidenceBands.map((from) => {
     const band = plans.filter(({ confidence = -1 }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
-    return { from, worked: estimateRate(band.filter(({ isWrong }) => !isWrong).length, band.length) };
+    return { from, worked: countHelpful(band) };
   });
 }
 
@@ -189,6 +192,7 @@ export function buildReport(trials: readonly Trial[]) {
     // A verdict must be right on an overloaded machine too, so invalid trials count here.
     verification: summarizeVerifications(scores.map(({ verifications }) => verifications)),
     lastingFixes: summarizeLastingFixes(scores),
+    helpfulPlans: countHelpful(valid.flatMap(({ attempts }) => attempts)),
     calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
     validDespiteOverload: valid.filter(({ trial }) => trial.wasOverloaded).length,
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
@@ -327,7 +331,7 @@ export function formatReport(report: Report): string {
     ...allMeasures.map((name) =>
       formatRow(name, (item) => (isMeasured(name, item.family) ? formatRate(item.rates[name]) : '-')),
     ),
-    formatRow('Wrong plans, of those that ran', (item) => formatRate(item.wrongPlans)),
+    formatRow('Plans that helped, of those that ran', (item) => formatRate(item.helpfulPlans)),
     formatRow(`Useless fixes given up within ${giveUpLimitSeconds} s`, (item) => formatRate(item.givenUpInTime)),
     formatRow('Share of recoveries reported as "Recovered"', (item) => formatRate(item.reportedRecoveries)),
   ]);
@@ -345,6 +349,7 @@ export function formatReport(report: Report): string {
   const footer = `${invalid} of ${cases.length} trials were invalid, and ${report.validDespiteOverload} others ran through an overload. The median load average was ${medianLoad.toFixed(1)}.`;
   return [
     rates,
+    `Plans that helped, of all that ran: ${formatRate(report.helpfulPlans)}`,
     ...formatDisruptions(report.disruptions),
     spreads,
     formatTable(listLastingFixRows(report.lastingFixes)),

@@ -1,4 +1,4 @@
-// Usage: npm run score -- plans [--verbose] [--no-history]
+// Usage: npm run score -- plans [--verbose] [--no-history] [--by-source [--variants] [--runs FOLDER...]]
 // Measures how many causes and recorded incidents get a fix. Plans count only if plan-reviews.json accepts them.
 import { Command } from 'commander';
 import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
@@ -6,14 +6,27 @@ import { incidentsFolder, listHeldOutIncidents, listRecordedIncidents } from '..
 import { loadIncident } from '../diagnosis/replay.ts';
 import { planReplay, withoutHistory } from './plan.ts';
 import { type PlanScore, scorePlans } from './score.ts';
+import { formatSources, judgeAllPlans } from './sources.ts';
 
 const options = new Command('npm run score -- plans')
   .option('--verbose', 'list every unhealthy incident in the development set', false)
   .option('--no-history', 'hide earlier revisions, so that values must come from other evidence')
+  .option('--by-source', 'count the plans that help, by the rule that proposed them', false)
+  .option('--variants', 'with --by-source, also add harmless releases and unrelated errors to each input', false)
+  .option('--runs <folders...>', 'with --by-source, also replay these results of the scorer faults', [])
   .parse()
-  .opts<{ verbose: boolean; history: boolean }>();
+  .opts<{ verbose: boolean; history: boolean; bySource: boolean; variants: boolean; runs: string[] }>();
 
 const heldOut = listHeldOutIncidents();
+
+if (options.bySource) {
+  const judged = await judgeAllPlans(options);
+  for (const { input, variant, source, title, helps } of options.verbose ? judged : [])
+    if (!heldOut.has(input) && (variant === undefined || !helps))
+      console.log([helps ? 'helps' : 'wrong', source, variant ? `${input} + ${variant}` : input, title].join(' | '));
+  console.log(formatSources(judged));
+  process.exit();
+}
 
 const results: PlanScore[] = [];
 for (const name of listRecordedIncidents()) {
